@@ -1536,7 +1536,7 @@ export interface paths {
             readonly path?: never;
             readonly cookie?: never;
         };
-        /** Get the size that a payload or a result can have now */
+        /** Get the size that a payload or a result can have */
         readonly get: operations["getLimits"];
         readonly put?: never;
         readonly post?: never;
@@ -2052,15 +2052,13 @@ export interface components {
                 readonly path: string;
                 readonly message: string;
                 /**
-                 * @description `unknown-field`: this node doesn't know the field. `too-large`: the value or the request is over a size limit. `taken`: the id or key is in use. `not-for-items`: an item of a list can't have this option. `invalid`: anything else. Nodes before 0.10.0 give no code.
+                 * @description `unknown-field`: this node doesn't know the field. `too-large`: the value or the request is over a size limit. `taken`: the id or key is in use. `not-for-items`: an item of a list can't have this option. `invalid`: anything else.
                  * @enum {string}
                  */
                 readonly code?: "unknown-field" | "too-large" | "taken" | "not-for-items" | "invalid";
                 /** @description The allowed values, if the field must be one of a few. For a workbook: its sheets. */
                 readonly choices?: readonly string[];
             }[];
-            /** @description Set on a 409 or 503 if the request needs this version on every node, and a node is older or hasn't told its version yet. */
-            readonly needsVersion?: string;
             /** @description On a conflict: the id that is already in use. */
             readonly id?: string;
             /** @description On a 401 with single sign-on: the URL where a browser signs in. */
@@ -2144,6 +2142,8 @@ export interface components {
             readonly runAt: string;
             /** @description Only ever true: once it is due, it goes before jobs that were submitted after it. */
             readonly keepPlace?: boolean;
+            /** @description Only ever true: it takes its place in its inherited ordered key when it is due. */
+            readonly keyInherited?: boolean;
             /** @description The job is cancelled if it has not started by this time. */
             readonly expiresAt: string | null;
             /** @description Its first start. Only a retry with `fromStart` and continuing as new reset it. It may be null for a job that began before 0.7.0: see its timeline. */
@@ -2679,6 +2679,8 @@ export interface components {
             readonly delay?: number | string;
             /** @description Once it is due, the job goes before those that were submitted after it. */
             readonly keepPlace?: boolean;
+            /** @description For imports: the job takes its place in its ordered key only when it is due, like one that has inherited that key. */
+            readonly keyInherited?: boolean;
             /** @description Allows only one unfinished job with this key. */
             readonly unique?: {
                 /** @example invoice-7 */
@@ -2755,7 +2757,7 @@ export interface components {
             readonly on?: readonly string[];
             /** @description Never retry errors with these names. */
             readonly notOn?: readonly string[];
-            /** @description Take the other retry rules from the handler. A list names the rules to take. */
+            /** @description Take the other retry rules from the handler, as a new job does by default. A list names the rules to take. */
             readonly inherit?: boolean | readonly ("attempts" | "backoff" | "base" | "factor" | "max" | "jitter" | "on" | "notOn")[];
         };
         /**
@@ -2876,15 +2878,13 @@ export interface components {
                     readonly path: string;
                     readonly message: string;
                     /**
-                     * @description `unknown-field`: this node doesn't know the field. `too-large`: the value or the request is over a size limit. `taken`: the id or key is in use. `not-for-items`: an item of a list can't have this option. `invalid`: anything else. Nodes before 0.10.0 give no code.
+                     * @description `unknown-field`: this node doesn't know the field. `too-large`: the value or the request is over a size limit. `taken`: the id or key is in use. `not-for-items`: an item of a list can't have this option. `invalid`: anything else.
                      * @enum {string}
                      */
                     readonly code?: "unknown-field" | "too-large" | "taken" | "not-for-items" | "invalid";
                     /** @description The allowed values, if the field must be one of a few. For a workbook: its sheets. */
                     readonly choices?: readonly string[];
                 }[];
-                /** @description Set on a 409 or 503 if the request needs this version on every node, and a node is older or hasn't told its version yet. */
-                readonly needsVersion?: string;
                 /**
                  * @description Set on a 409 if the id is in use by something other than one of your jobs.
                  * @constant
@@ -3594,7 +3594,7 @@ export interface components {
                 } | null;
                 /** @description The jobs of each `concurrencyKey` run one at a time, in the order in which they were accepted. */
                 readonly ordered?: boolean;
-                /** @description Jobs that a handler calls or submits into this queue get its job's `concurrencyKey`, unless it names one. */
+                /** @description Jobs that a handler calls or submits into this queue get its job's `concurrencyKey`, unless it names one. On by default. */
                 readonly inherit?: boolean;
             } | null;
             /** @description Limits for individual concurrency keys, which override `perKey`. Omitted keys stay unchanged; null removes all of a key's limits, or one of them. */
@@ -4842,7 +4842,7 @@ export interface components {
             readonly partial: boolean;
             /** @description How long the oldest of them has been due. */
             readonly oldestAgeMs: number | null;
-            /** @description Null if unknown, as during an upgrade from 0.4.0. */
+            /** @description Null if unknown. */
             readonly perMinute: {
                 /** Format: date-time */
                 readonly since: string;
@@ -4973,7 +4973,7 @@ export interface components {
             }[];
             /** @description Files that are still loading */
             readonly loading: readonly string[];
-            /** @description Of the last 24 hours, from all nodes and workers, the latest first. Absent before version 0.5.0 */
+            /** @description Of the last 24 hours, from all nodes and workers, the latest first */
             readonly replayWarnings?: readonly {
                 readonly handler: string;
                 readonly queue: string;
@@ -5015,7 +5015,7 @@ export interface components {
             readonly state: string;
         };
         readonly Limits: {
-            /** @description Of a payload or a result, as JSON: `limits.valueKiB`, or 256 KiB while a node is older than 0.6.0. */
+            /** @description Of a payload or a result, as JSON: `limits.valueKiB`. */
             readonly valueBytesMax: number;
         };
         readonly WorkAnswer: {
@@ -5179,9 +5179,9 @@ export interface components {
                 readonly deadline?: true;
             }[];
             readonly heartbeatMs: number;
-            /** @description The wait that polls should ask for. Nodes before 0.7.0 name none. */
-            readonly pollWaitMs?: number;
-            /** @description The node's process, for Slow-Request. Only for polls and reports in a cluster, from 0.7.0 on. */
+            /** @description The wait that polls should ask for. */
+            readonly pollWaitMs: number;
+            /** @description The node's process, for Slow-Request. Only for polls and reports in a cluster. */
             readonly instance?: string;
             readonly waitedMs: number;
             /** @description The digest that the worker may send in place of its declaration. */
@@ -7308,15 +7308,6 @@ export interface operations {
                     readonly "application/json": components["schemas"]["DroppedSignals"];
                 };
             };
-            /** @description The cluster has a node with an older version */
-            readonly 409: {
-                headers: {
-                    readonly [name: string]: unknown;
-                };
-                content: {
-                    readonly "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
             /** @description Refused */
             readonly default: {
                 headers: {
@@ -7557,15 +7548,6 @@ export interface operations {
                     readonly "application/json": components["schemas"]["Queue"];
                 };
             };
-            /** @description A node with an older version doesn't support one of these settings */
-            readonly 409: {
-                headers: {
-                    readonly [name: string]: unknown;
-                };
-                content: {
-                    readonly "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
             /** @description Refused */
             readonly default: {
                 headers: {
@@ -7599,15 +7581,6 @@ export interface operations {
                 };
                 content: {
                     readonly "application/json": components["schemas"]["Queue"];
-                };
-            };
-            /** @description A node with an older version can't reset a queue */
-            readonly 409: {
-                headers: {
-                    readonly [name: string]: unknown;
-                };
-                content: {
-                    readonly "application/problem+json": components["schemas"]["Problem"];
                 };
             };
             /** @description Refused */
@@ -7648,15 +7621,6 @@ export interface operations {
                     readonly "application/json": components["schemas"]["QueuePauses"];
                 };
             };
-            /** @description A node with an older version would ignore the pause */
-            readonly 409: {
-                headers: {
-                    readonly [name: string]: unknown;
-                };
-                content: {
-                    readonly "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
             /** @description Refused */
             readonly default: {
                 headers: {
@@ -7688,15 +7652,6 @@ export interface operations {
                 };
                 content: {
                     readonly "application/json": components["schemas"]["QueuePauses"];
-                };
-            };
-            /** @description A node with an older version would ignore the pause */
-            readonly 409: {
-                headers: {
-                    readonly [name: string]: unknown;
-                };
-                content: {
-                    readonly "application/problem+json": components["schemas"]["Problem"];
                 };
             };
             /** @description Refused */
@@ -9935,7 +9890,7 @@ export interface operations {
                     readonly "application/json": components["schemas"]["WorkAnswer"];
                 };
             };
-            /** @description The cluster has older nodes, or the worker's id or poll number is used */
+            /** @description The worker's id or poll number is used */
             readonly 409: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -10037,7 +9992,7 @@ export interface operations {
                     readonly "application/json": components["schemas"]["Pauses"];
                 };
             };
-            /** @description The cluster has older nodes, or there are too many pauses */
+            /** @description There are too many pauses */
             readonly 409: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -10085,7 +10040,7 @@ export interface operations {
                     readonly "application/json": components["schemas"]["Pauses"];
                 };
             };
-            /** @description The cluster has older nodes, or there are too many pauses */
+            /** @description There are too many pauses */
             readonly 409: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -10134,7 +10089,7 @@ export interface operations {
                     readonly "application/json": components["schemas"]["Pauses"];
                 };
             };
-            /** @description The cluster has older nodes, or there are too many pauses */
+            /** @description There are too many pauses */
             readonly 409: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -10190,7 +10145,7 @@ export interface operations {
                     readonly "application/problem+json": components["schemas"]["Problem"];
                 };
             };
-            /** @description Several ids begin like this, or the cluster has older nodes */
+            /** @description Several ids begin like this */
             readonly 409: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -10325,7 +10280,7 @@ export interface operations {
                     readonly "application/problem+json": components["schemas"]["Problem"];
                 };
             };
-            /** @description Several ids begin like this, or the cluster has older nodes */
+            /** @description Several ids begin like this */
             readonly 409: {
                 headers: {
                     readonly [name: string]: unknown;
