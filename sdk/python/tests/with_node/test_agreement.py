@@ -56,8 +56,9 @@ def test_what_attempts_know_and_a_retry_by_hand(rig: Rig, effects: Effects) -> N
     assert (result_of(job), status_of(job.retry)) == (1, 409)
     job.retry(from_start=True)
     result_of(job)
-    assert effects[:3] == [(1, 2, None, job.id), (2, 2, 1, job.id), (3, 4, 2, job.id)]
-    assert effects[3] == (4, 5, None, f"{job.id}#2")
+    assert (key := effects[0][3]).startswith(f"{job.id}#")
+    assert effects[:3] == [(1, 2, None, key), (2, 2, 1, key), (3, 4, 2, key)]
+    assert effects[3] == (4, 5, None, f"{key}#2")
 
 
 def test_a_timeout(shared_rig: Rig) -> None:

@@ -163,7 +163,7 @@ def test_a_revocation_that_the_node_refuses_raises(status: int) -> None:
     refusal = Refusal(status, "not now")
     with TestNode(), mock.patch("orrery.testing._flows.Flow.revoke", side_effect=refusal):
         result = (echo.s() | echo.s()).delay()
-        with pytest.raises(orrery.RefusedError, match="not now"):
+        with pytest.raises(orrery.OrreryError, match=r"wasn't revoked: .*not now"):
             result.revoke()
 
 

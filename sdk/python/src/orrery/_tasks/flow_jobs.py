@@ -109,14 +109,14 @@ class FlowJob:
         try:
             self._client.request("POST", f"/flow/{self._flow_id}/revoke?key={key}")
         except RefusedError as error:
-            # It may have been created or have ended meanwhile.
-            if error.status not in (404, 409) or (state := self._state_of(key)) == "waiting":
+            if error.status not in (404, 409):
                 raise
+            # It may have been created or have ended meanwhile.
+            if (state := str(self._nodes()[key]["state"])) == "waiting":
+                why = f"job {self._flow_id}/{key} waits for others, and wasn't revoked: {error}"
+                raise OrreryError(why) from error
             return state
         return "cancelled"
-
-    def _state_of(self, key: str) -> str:
-        return str(self._nodes()[key]["state"])
 
     def _nodes(self) -> dict[str, Any]:
         flow = self._client.request("GET", f"/flow/{self._flow_id}")
