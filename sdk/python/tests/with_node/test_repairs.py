@@ -74,7 +74,7 @@ def test_a_child_inherits_the_key_unless_it_asks_for_none(rig: Rig) -> None:
     assert [one.wait(60).raw["concurrencyKey"] for one in children] == ["acme", None, None]
 
 
-def test_a_signal_that_may_go_to_another_item_is_logged(
+def test_a_signal_that_no_wait_takes_is_logged(
     shared_rig: Rig, caplog: pytest.LogCaptureFixture
 ) -> None:
     def run(ctx: orrery.Context, _: None) -> None:
@@ -82,8 +82,9 @@ def test_a_signal_that_may_go_to_another_item_is_logged(
 
     until_waiting(job := shared_rig.start_def(run), "ok [key b]")
     job.signal("ok")
+    assert "no wait takes" in caplog.text
+    job.signal("ok", key="a")
     result_of(job)
-    assert "names no key" in caplog.text
 
 
 def test_a_cancelled_job_can_keep_its_time_in_a_retry(rig: Rig) -> None:

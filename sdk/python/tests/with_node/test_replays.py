@@ -10,22 +10,22 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from rig import Effects, Rig, failure_of, log_of, result_of, until_waiting
+from rig import Effects, Rig, failure_of, log_of, mismatch_of, result_of, until_waiting
 
 import orrery
 
 pytestmark = pytest.mark.test_node(runs=True)
 
 
-@pytest.mark.parametrize(("count", "name"), [(6, "send"), (2, "send"), (4, "send {}")])
+@pytest.mark.parametrize("count", [6, 2])
 def test_a_loop_with_a_checkpoint_and_a_sleep_skips_nothing(
-    rig: Rig, effects: Effects, count: int, name: str
+    rig: Rig, effects: Effects, count: int
 ) -> None:
     async def run(ctx: orrery.AsyncContext, _: None) -> None:
         for at in range(ctx.last_checkpoint or 0, count):
-            await ctx.step(name.format(at), effects.do, at)
+            await ctx.step("send", effects.do, at, key=at)
             await ctx.checkpoint(at + 1)
-            await ctx.sleep("1ms")
+            await ctx.sleep("1ms", key=at)
 
     job = rig.start(run)
     result_of(job)
@@ -33,40 +33,26 @@ def test_a_loop_with_a_checkpoint_and_a_sleep_skips_nothing(
     assert sum(entry["kind"] == "sleep" for entry in job.timeline()["entries"]) == count
 
 
-@pytest.mark.parametrize(("name", "resumes_at"), [("send", None), ("send {}", 2)])
-def test_a_retry_of_a_loop_with_a_checkpoint_skips_nothing(
-    rig: Rig, effects: Effects, name: str, resumes_at: int | None
-) -> None:
+def test_a_retry_of_a_loop_with_a_checkpoint_skips_nothing(rig: Rig, effects: Effects) -> None:
     async def run(ctx: orrery.AsyncContext, _: None) -> Any:
         start = ctx.last_checkpoint
         for at in range(start or 0, 4):
-            await ctx.step(name.format(at), effects.do, at, fails=at == 2)
+            await ctx.step("send", effects.do, at, fails=at == 2, key=at)
             await ctx.checkpoint(at + 1)
         return start
 
-    assert result_of(rig.start(run)) == resumes_at
+    assert result_of(rig.start(run)) == 2
     assert effects == [0, 1, 2, 2, 3]
 
 
-def test_a_loop_that_resumed_at_the_wrong_turn_begins_again(rig: Rig, effects: Effects) -> None:
-    async def run(ctx: orrery.AsyncContext, _: None) -> None:
-        for at in range(ctx.last_checkpoint or 0, 3):
-            await ctx.step("send", effects.do, at)
-            await ctx.checkpoint(at + 1)
-            if ctx.attempt == 1:
-                raise ConnectionError
-
-    result_of(rig.start(run))
-    assert effects == [0, 1, 2]
-
-
-def test_a_checkpoint_that_skips_a_sleep_without_steps_is_refused(rig: Rig) -> None:
+def test_a_sleep_without_a_key_after_a_checkpoint_is_held(rig: Rig) -> None:
     async def run(ctx: orrery.AsyncContext, _: None) -> None:
         for at in range(ctx.last_checkpoint or 0, 3):
             await ctx.checkpoint(at + 1)
             await ctx.sleep("1ms")
 
-    assert "do the work of each round in a step" in failure_of(rig.start(run))[1]
+    change, message = mismatch_of(rig.start(run))
+    assert (change, 'the sleep "sleep" has no key' in message) == (None, True)
 
 
 def test_an_empty_fan_out_stays_empty(rig: Rig, effects: Effects) -> None:

@@ -6,7 +6,7 @@ from contextlib import suppress
 from typing import Any
 
 import pytest
-from rig import Effects, Rig, failure_of, log_of, mismatch_of, result_of
+from rig import QUICKLY, Effects, Rig, failure_of, log_of, mismatch_of, result_of
 
 import orrery
 
@@ -33,15 +33,15 @@ def test_a_step_that_is_awaited_after_a_wait_is_retried(rig: Rig, effects: Effec
     assert effects == ["open", "fetch", "fetch"]
 
 
-def test_a_step_before_a_finally_that_waits_is_retried(rig: Rig, effects: Effects) -> None:
+def test_a_step_is_retried_before_a_finally_that_waits(rig: Rig, effects: Effects) -> None:
     async def run(ctx: orrery.AsyncContext, _: None) -> Any:
         try:
-            return await ctx.step("work", effects.do, "work", fails=2)
+            return await ctx.step("work", effects.do, "work", fails=2, retry=QUICKLY)
         finally:
             await ctx.call("echo", "unlock")
 
     job = rig.start(run)
-    assert (result_of(job), job.get().attempt) == ("work", 3)
+    assert (result_of(job), job.get().attempt) == ("work", 1)
 
 
 def test_after_a_compensation_that_waited_only_a_user_retries(rig: Rig, effects: Effects) -> None:
@@ -55,13 +55,13 @@ def test_after_a_compensation_that_waited_only_a_user_retries(rig: Rig, effects:
 
     job = rig.start(run)
     assert failure_of(job) == (1, "ConnectionError: pay failed (not retried: see the job's log)")
-    assert 'ran "unbook", which may have undone earlier steps' in log_of(job)
+    assert "used other steps or waits before it raised that error" in log_of(job)
     job.retry()
     result_of(job)
     assert effects == ["book", "pay", "pay"]
 
 
-def test_a_retry_after_a_compensating_step_warns(rig: Rig, effects: Effects) -> None:
+def test_after_a_compensating_step_the_job_is_not_retried(rig: Rig, effects: Effects) -> None:
     async def run(ctx: orrery.AsyncContext, _: None) -> None:
         await ctx.step("book", effects.do, "book")
         try:
@@ -70,10 +70,8 @@ def test_a_retry_after_a_compensating_step_warns(rig: Rig, effects: Effects) -> 
             await ctx.step("unbook", effects.do, "unbook")
             raise
 
-    job = rig.start(run)
-    result_of(job)
-    assert effects == ["book", "pay", "unbook", "pay"]
-    assert log_of(job).count('If "unbook" undoes one of them') == 1
+    assert failure_of(rig.start(run))[0] == 1
+    assert effects == ["book", "pay", "unbook"]
 
 
 def test_a_caught_error_stays_when_a_later_step_fails(rig: Rig, effects: Effects) -> None:
@@ -110,7 +108,6 @@ def test_a_step_that_an_error_cancelled_runs_in_the_retry(
         except ConnectionError:
             slow.cancel()
             await asyncio.wait([slow])
-            await ctx.sleep("1ms")
             raise
 
     result_of(shared_rig.start_async(run))
@@ -122,7 +119,7 @@ def test_a_postponed_job_runs_its_failed_step_again(rig: Rig, effects: Effects) 
         try:
             await ctx.step("check", effects.do, "check", fails=1)
         except ConnectionError:
-            await ctx.step("note", effects.do, "note")
+            effects.do("note")
             ctx.postpone("1ms")
 
     result_of(rig.start(run))
@@ -141,16 +138,10 @@ def test_a_replay_that_misses_a_caught_error_is_a_mismatch(rig: Rig, effects: Ef
     assert "about to raise ConnectionError" in message
 
 
-@pytest.mark.usefixtures("no_patience")
-def test_a_retry_that_skips_the_handlers_own_retry_does_not_pay_twice(
-    rig: Rig, effects: Effects
-) -> None:
+def test_a_handler_that_repeats_a_failed_step_itself_is_held(rig: Rig, effects: Effects) -> None:
     async def run(ctx: orrery.AsyncContext, _: None) -> None:
-        if ctx.attempt == 1:
-            with suppress(ConnectionError):
-                await ctx.step("pay", effects.do, "pay", fails=1)
+        with suppress(ConnectionError):
+            await ctx.step("pay", effects.do, "pay", fails=1)
         await ctx.step("pay", effects.do, "pay")
-        effects.do("close", fails=1)
 
-    assert mismatch_of(rig.start(run))[0] == "step:pay"
-    assert effects == ["pay", "pay", "close"]
+    assert (mismatch_of(rig.start(run))[0], effects) == ("repeated:pay", ["pay"])

@@ -29,7 +29,7 @@ def test_each_step_has_its_own_tries_and_except_sees_the_last(rig: Rig, effects:
         caught = []
         for item, fails in [("a", 2), ("b", 3), ("c", 1)]:
             try:
-                await ctx.step("send", effects.do, item, fails, retry=QUICKLY)
+                await ctx.step("send", effects.do, item, fails, key=item, retry=QUICKLY)
             except ConnectionError as error:
                 caught.append(str(error))
         return caught
