@@ -138,9 +138,10 @@ export class HistoryGate {
   }
 
   #roomOf({ token, lane }: Omit<ReadingAttempt, "name">): Room {
-    const room = this.#held.get(token) ?? { claim: this.#claimFor(lane), inputChars: 0 };
-    this.#held.set(token, room);
-    return room;
+    return this.#held.getOrInsertComputed(
+      token,
+      () => ({ claim: this.#claimFor(lane), inputChars: 0 }),
+    );
   }
 
   /** (dispatch.HG2) */

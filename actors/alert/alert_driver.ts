@@ -102,8 +102,7 @@ export class AlertDriver {
     }
     this.#noticedCount++;
     const key = JSON.stringify([kind, subject, only?.name]);
-    const line = this.#localEvents.get(key) ?? [];
-    this.#localEvents.set(key, line);
+    const line = this.#localEvents.getOrInsertComputed(key, () => []);
     if (line.push({ event, only }) === 1) this.#tryFirst(key, TRIES_MAX);
   }
 

@@ -56,8 +56,7 @@ export function liveDeclarations(declarers: readonly Declarer[]): Map<string, Li
     for (const handler of handlers) {
       if (declarer.key !== undefined && ofNodes.has(handler.name)) continue;
       const owner = { handler: handler.name, namespaces };
-      const entry = live.get(ownerKey(owner)) ?? { ...owner, versions: [] };
-      live.set(ownerKey(owner), entry);
+      const entry = live.getOrInsertComputed(ownerKey(owner), () => ({ ...owner, versions: [] }));
       const version = versionOf(handler, declarer.key);
       let known = entry.versions.find((one) => one.version === version);
       if (known === undefined) {

@@ -150,8 +150,7 @@ export class OutboxDriver<Content, Item> {
   }
 
   #enqueue(to: ActorId, item: Item, onTold: OnTold): void {
-    const mail = this.#mail.get(to) ?? { pending: [], inFlight: false };
-    this.#mail.set(to, mail);
+    const mail = this.#mail.getOrInsertComputed(to, () => ({ pending: [], inFlight: false }));
     mail.pending.push({ item, onTold });
     if (!mail.inFlight) this.#send(to, mail);
   }

@@ -377,8 +377,7 @@ export class Lease implements Execution {
         const isOldCursor = request.kind === "cursor" &&
           !this.#isNew({ kind: `cursor ${request.turn} ${request.name}`, seq });
         if (isOldCursor && !asked.has(seq)) return answer(OK);
-        const verdict = asked.get(seq) ?? this.#askAboutWaits(request, key);
-        asked.set(seq, verdict);
+        const verdict = asked.getOrInsertComputed(seq, () => this.#askAboutWaits(request, key));
         return void verdict.then(answer);
       }
       case "submit":

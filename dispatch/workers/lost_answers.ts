@@ -150,9 +150,10 @@ export class LostAnswers {
   }
 
   #linkOf(node: InstanceId): Link {
-    const link = this.#links.get(node) ?? { provenMs: -Infinity, testedMs: -Infinity };
-    this.#links.set(node, link);
-    return link;
+    return this.#links.getOrInsertComputed(
+      node,
+      () => ({ provenMs: -Infinity, testedMs: -Infinity }),
+    );
   }
 
   #forget(nowMs: number): void {

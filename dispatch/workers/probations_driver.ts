@@ -114,8 +114,10 @@ export class Probations {
   /** Makes a probe of the room that was reserved for this job at a worker on probation (worker.PB1). */
   admit(room: Reservation, probation: Probation, job: DueEntry): Reservation {
     const { clock } = this.#options;
-    const search = this.#searches.get(probation) ?? new ProbeSearch(probation, clock);
-    this.#searches.set(probation, search);
+    const search = this.#searches.getOrInsertComputed(
+      probation,
+      () => new ProbeSearch(probation, clock),
+    );
     return search.probe(room, { dueForMs: clock.wallMs() - job.wakeAtMs });
   }
 

@@ -106,10 +106,11 @@ export class WorkerPools {
     return (lane) => {
       const fleets = this.#fleetsFor({ queue: queueOfLane(lane) ?? "", name });
       const key = fleets.map(({ number }) => number).join();
-      const ids = known.get(key) ??
-        [...this.#members].filter(([, { fleet }]) => fleets.includes(fleet)).map(([id]) => id);
-      known.set(key, ids);
-      return ids;
+      return known.getOrInsertComputed(
+        key,
+        () =>
+          [...this.#members].filter(([, { fleet }]) => fleets.includes(fleet)).map(([id]) => id),
+      );
     };
   }
 

@@ -10,7 +10,7 @@
  * @module
  */
 import { builtinModule } from "../../runtime/builtin_module_driver.ts";
-import { type Answer, joined } from "../../runtime/http/http_request.ts";
+import type { Answer } from "../../runtime/http/http_request.ts";
 import { legacyHookDecode, normalizeEncoding } from "./deps.ts";
 
 /** An answer with its body as text. */
@@ -53,6 +53,7 @@ async function unpack(
     : coding === "deflate"
     ? createInflate(part)
     : createGunzip(part);
+  const { Buffer } = builtinModule("node:buffer");
   const chunks: Uint8Array[] = [];
   let room = bytesMax;
   try {
@@ -64,7 +65,7 @@ async function unpack(
     }
   } catch {
     if (chunks.length === 0) return { bytes: packed, truncated: false }; // (builtin.HT2)
-    return { bytes: joined(chunks), truncated: true };
+    return { bytes: Buffer.concat(chunks), truncated: true };
   }
-  return { bytes: joined(chunks), truncated: room < 0 };
+  return { bytes: Buffer.concat(chunks), truncated: room < 0 };
 }

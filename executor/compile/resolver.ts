@@ -48,8 +48,9 @@ export async function startResolver(
   return (by, specifier, kind) => {
     const folder = dirname(fileURLToPath(by));
     const key = JSON.stringify([folder, specifier, isPackage(specifier) && kind]);
-    const url = known.get(key) ?? find(folder, specifier, kind).catch(() => null);
-    known.set(key, url);
-    return url;
+    return known.getOrInsertComputed(
+      key,
+      () => find(folder, specifier, kind).catch(() => null),
+    );
   };
 }

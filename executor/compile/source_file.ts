@@ -76,8 +76,7 @@ export class SourceReader {
   async read(url: string): Promise<SourceFile | null> {
     if (!CODE_FILE.test(url)) return null;
     const folder = dirname(fileURLToPath(url));
-    const settings = this.#settings.get(folder) ?? settingsOf(folder);
-    this.#settings.set(folder, settings);
+    const settings = this.#settings.getOrInsertComputed(folder, () => settingsOf(folder));
     try {
       const source = Deno.readTextFileSync(new URL(url)).replace(/^\uFEFF/, "").replace(
         /^#!/,

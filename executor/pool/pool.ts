@@ -82,8 +82,10 @@ export class Pool {
     const effects = this.#step({ kind: "claim", job, handler });
     const { answer } = effects.find((effect) => effect.kind === "claimed") ?? {};
     if (answer !== "waits") return answer === "granted";
-    const decision = this.#undecided.get(job.jobId) ?? Promise.withResolvers<void>();
-    this.#undecided.set(job.jobId, decision);
+    const decision = this.#undecided.getOrInsertComputed(
+      job.jobId,
+      () => Promise.withResolvers<void>(),
+    );
     return decision.promise;
   }
 

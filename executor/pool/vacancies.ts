@@ -89,8 +89,7 @@ export class Vacancies {
 
   #want(host: HostRecord, request: SandboxRequest, more: number): void {
     const { profile } = request.site;
-    const wanted = this.wanted.get(host) ?? new Map();
-    this.wanted.set(host, wanted);
+    const wanted = this.wanted.getOrInsertComputed(host, () => new Map());
     if (!profile.exclusive) return void wanted.set(profile.id, { profile, count: 1 });
     const before = wanted.get(profile.id)?.count ?? this.#heldIn(host, profile.id);
     wanted.set(profile.id, { profile, count: before + more });

@@ -9,6 +9,7 @@
  * time limit, with a problem if need be. http.Y3. Nothing here throws or rejects.
  * @module
  */
+import { Buffer } from "node:buffer";
 import { JsonPart, parseWithParts } from "../../runtime/json/part.ts";
 import { type JsonScan, scanJson } from "../../runtime/json/scan.ts";
 import { SMALL_BYTES } from "../../runtime/memory/budget.ts";
@@ -274,16 +275,5 @@ async function readBeyond(
     total += value.length;
     chunks.push(value);
   }
-  return joined(chunks, total);
-}
-
-/** `chunks`, of `total` bytes, in one piece. */
-export function joined(chunks: readonly Uint8Array[], total: number): Uint8Array {
-  const all = new Uint8Array(total);
-  let at = 0;
-  for (const chunk of chunks) {
-    all.set(chunk, at);
-    at += chunk.length;
-  }
-  return all;
+  return Buffer.concat(chunks);
 }

@@ -75,9 +75,8 @@ export function honoPath(path: string): string {
 }
 
 function pathPattern(path: string): RegExp {
-  const source = path.split("/").map((part) =>
-    part.startsWith("{") ? "[^/]+" : part.replaceAll(/[.*+?^$()|[\]\\]/g, "\\$&")
-  ).join("/");
+  const source = path.split("/").map((part) => part.startsWith("{") ? "[^/]+" : RegExp.escape(part))
+    .join("/");
   return new RegExp(`^${source}$`);
 }
 

@@ -56,9 +56,10 @@ export function documentationRoutes(
         const { generator } = query;
         if (generator === undefined) return jsonText(query.exact ? exact : portable);
         const { documentFor } = await import("../docs/for_generator.ts");
-        const text = adapted.get(generator) ??
-          JSON.stringify(documentFor(generator, JSON.parse(portable)));
-        adapted.set(generator, text);
+        const text = adapted.getOrInsertComputed(
+          generator,
+          () => JSON.stringify(documentFor(generator, JSON.parse(portable))),
+        );
         return jsonText(text);
       },
     }),

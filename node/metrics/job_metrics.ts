@@ -166,9 +166,10 @@ export class JobMetrics {
     const labels = new Map<JobSeries, readonly Labels[]>();
     const labelsOf = (series: JobSeries): readonly Labels[] => {
       const { queue, name } = series;
-      const known = labels.get(series) ?? keys.map((key) => ({ queue, name, [by]: key }));
-      labels.set(series, known);
-      return known;
+      return labels.getOrInsertComputed(
+        series,
+        () => keys.map((key) => ({ queue, name, [by]: key })),
+      );
     };
     const samplesOf = (series: JobSeries): Sample[] =>
       labelsOf(series).map((labels, at) => ({ labels, value: of(series)[keys[at] as Key] }));

@@ -109,8 +109,7 @@ export class ShardAllocator {
     }
     if (!this.#settled.has(boot)) return false;
     const nowMs = clock.monotonicMs();
-    const sinceMs = this.#lapsedSinceMs.get(boot) ?? nowMs;
-    this.#lapsedSinceMs.set(boot, sinceMs);
+    const sinceMs = this.#lapsedSinceMs.getOrInsert(boot, nowMs);
     return state === "alive" && nowMs - sinceMs < LAPSE_GRACE_MS;
   }
 

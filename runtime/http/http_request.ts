@@ -98,20 +98,9 @@ async function readAnswer(response: IncomingMessage, bytesMax: number): Promise<
     truncated = chunk.length > room;
     if (truncated) break;
   }
-  const body = joined(chunks);
+  const body = builtinModule("node:buffer").Buffer.concat(chunks);
   const headers = Object.fromEntries(
     Object.entries(response.headers).map(([name, value]) => [name, [value].flat().join(", ")]),
   );
   return { status: response.statusCode ?? 0, headers, body, truncated };
-}
-
-/** The chunks, joined. */
-export function joined(chunks: readonly Uint8Array[]): Uint8Array {
-  const bytes = new Uint8Array(chunks.reduce((sum, { length }) => sum + length, 0));
-  let at = 0;
-  for (const chunk of chunks) {
-    bytes.set(chunk, at);
-    at += chunk.length;
-  }
-  return bytes;
 }

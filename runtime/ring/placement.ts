@@ -133,8 +133,10 @@ class Plan {
       const leaving = new Map<number, ShardId[]>();
       while (this.#lacks(node, "floor")) {
         const giver = this.#richest();
-        const shards = leaving.get(giver) ?? this.#leavingFirst(giver, only).reverse();
-        leaving.set(giver, shards);
+        const shards = leaving.getOrInsertComputed(
+          giver,
+          () => this.#leavingFirst(giver, only).reverse(),
+        );
         const shard = shards.pop() as ShardId;
         this.#take(shard);
         this.#put(shard, node);

@@ -25,8 +25,7 @@ export class Redactor {
     if (secret === "") return;
     const forms = new Set([...this.#forms, ...formsOf(secret)]);
     this.#forms = [...forms].sort((one, other) => other.length - one.length);
-    const literals = this.#forms.map((form) => form.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&"));
-    this.#pattern = new RegExp(literals.join("|"), "g");
+    this.#pattern = new RegExp(this.#forms.map(RegExp.escape).join("|"), "g");
   }
 
   /** Characters of the longest form; 0: there is none. */

@@ -155,8 +155,7 @@ export class KeyRound {
   }
 
   #needRound(group: string): GroupList {
-    const list = this.#lists.get(group) ?? new GroupList();
-    this.#lists.set(group, list);
+    const list = this.#lists.getOrInsertComputed(group, () => new GroupList());
     list.needsRound = true;
     return list;
   }

@@ -45,8 +45,10 @@ export class Batcher {
   send(message: Outgoing): Promise<Receipt> {
     const { promise, resolve, reject } = Promise.withResolvers<Receipt>();
     const name = message.destination;
-    const destination = this.#destinations.get(name) ?? { waiting: [], batches: 0 };
-    this.#destinations.set(name, destination);
+    const destination = this.#destinations.getOrInsertComputed(
+      name,
+      () => ({ waiting: [], batches: 0 }),
+    );
     const one = { message, bytes: bytesOf(message), resolve, reject };
     this.#unsettled.add(one);
     // The jobs that start in the same turn of the event loop share a batch.

@@ -29,9 +29,10 @@ export function missingHandlerExplainer(
     if (!isMissing(name)) {
       return `no worker with the handler "${name}" takes jobs of queue "${queue}"`;
     }
-    const known = said.get(name) ?? explainMissingHandler(name, { node, ...seen ??= status() });
-    said.set(name, known);
-    return known;
+    return said.getOrInsertComputed(
+      name,
+      () => explainMissingHandler(name, { node, ...seen ??= status() }),
+    );
   };
 }
 

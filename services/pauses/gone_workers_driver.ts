@@ -34,8 +34,7 @@ export function endPausesOfGoneWorkers(
     for (const id of missedSinceMs.keys()) if (!workers.has(id)) missedSinceMs.delete(id);
     for (const [id, patterns] of workers) {
       if (registry.get(id) !== undefined) continue;
-      const sinceMs = missedSinceMs.get(id) ?? nowMs;
-      missedSinceMs.set(id, sinceMs);
+      const sinceMs = missedSinceMs.getOrInsert(id, nowMs);
       if (nowMs - sinceMs < GONE_AFTER_MS) continue;
       const pauseChange = { kind: "worker", name: id, sinceMs: null } as const;
       for (const pattern of patterns) {

@@ -22,8 +22,7 @@ export class Streams {
 
   /** Undefined: there is no such job. Rejects with `Fault`. */
   async open(id: ActorId, wish: StreamWish): Promise<StreamReader | undefined> {
-    const watch = this.#watches.get(id) ?? new StreamWatch(id, this.#deps);
-    this.#watches.set(id, watch);
+    const watch = this.#watches.getOrInsertComputed(id, () => new StreamWatch(id, this.#deps));
     const reader = new WatchingReader(watch, wish, () => {
       if (!watch.isUnused) return;
       watch.close();

@@ -27,8 +27,7 @@ export const fires: Checker = {
     return {
       see: (event) => {
         if (!isOfSchedule(event)) return;
-        const done = decided.get(event.id) ?? new Set();
-        decided.set(event.id, done);
+        const done = decided.getOrInsertComputed(event.id, () => new Set());
         for (const flaw of flawsOf(event, done)) fail(event.id, flaw);
       },
     };
@@ -102,8 +101,7 @@ export const overlaps: Checker = {
     return {
       see: (event) => {
         if (!isOfSchedule(event)) return;
-        const earlier = runs.get(event.id) ?? new Set();
-        runs.set(event.id, earlier);
+        const earlier = runs.getOrInsertComputed(event.id, () => new Set());
         const { overlap } = decodeSchedule(event.before.snapshot).spec;
         for (const { decision, jobId } of linesOf(event)) {
           if (jobId === null || decision === "backfilled") continue;
@@ -132,8 +130,7 @@ export const skips: Checker = {
     return {
       see: (event) => {
         if (!isOfSchedule(event)) return;
-        const earlier = runs.get(event.id) ?? new Set();
-        runs.set(event.id, earlier);
+        const earlier = runs.getOrInsertComputed(event.id, () => new Set());
         const waits = [event.before, event.after]
           .some(({ snapshot }) => decodeSchedule(snapshot).waiting.length > 0);
         const made = new Set<string>(event.made);

@@ -85,8 +85,7 @@ export const paces: Checker = {
         const line = laneWithoutKey(event.lane);
         const { rate = null } = limits.get(line) ?? {};
         if (rate === null) return;
-        const known = starts.get(line) ?? [];
-        starts.set(line, known);
+        const known = starts.getOrInsertComputed(line, () => []);
         const letInMs = letIn.get(`${event.boot} ${event.id}`) ?? time.nowMs;
         if (letInMs >= fairMs) known.push(letInMs);
         if (fairMs === Infinity) known.length = 0;

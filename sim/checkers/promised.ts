@@ -38,8 +38,7 @@ export const promised: Checker = {
         if (flaw !== null) fail(event.id, flaw);
         const { misfire, overlap } = before.spec;
         if (misfire.policy !== "catch-up" || overlap !== "skip") return;
-        const jobs = late.get(event.id) ?? new Set();
-        late.set(event.id, jobs);
+        const jobs = late.getOrInsertComputed(event.id, () => new Set());
         const inTheWay = before.waiting.length > 0 || [...jobs].some(isOpen);
         for (const { decision, jobId, nominalAtMs, dueAtMs, atMs } of lines) {
           if (decision === "skipped-overlap" && inTheWay) {

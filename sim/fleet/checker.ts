@@ -174,8 +174,7 @@ export class FleetChecker {
     for (const leads of this.#leads.values()) {
       leads.set(name, Math.max(0, (leads.get(name) ?? 0) - round));
     }
-    const leads = this.#leads.get(name) ?? new Map<string, number>();
-    this.#leads.set(name, leads);
+    const leads = this.#leads.getOrInsertComputed(name, () => new Map<string, number>());
     for (const other of passed.filter((other) => other !== name)) {
       const lead = (leads.get(other) ?? 0) + round * (1 - LEAD.part);
       leads.set(other, lead);

@@ -93,8 +93,7 @@ export const STORE_MUTATIONS: readonly Mutation[] = [
           const outcomes = await inner.acquire(claimant, shards);
           return outcomes.map((outcome): AcquireOutcome => {
             if (outcome.kind !== "acquired") return outcome;
-            const epoch = given.get(outcome.shard) ?? outcome.epoch;
-            given.set(outcome.shard, epoch);
+            const epoch = given.getOrInsert(outcome.shard, outcome.epoch);
             return { ...outcome, epoch };
           });
         },

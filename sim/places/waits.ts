@@ -56,8 +56,10 @@ export class Waits {
 
   written(id: string, index: Indexing, nowMs: number): void {
     const state = valueOf(index, "state=");
-    const job: Job = this.#jobs.get(id) ?? { state: "new", sinceMs: nowMs, wait: undefined };
-    this.#jobs.set(id, job);
+    const job: Job = this.#jobs.getOrInsertComputed(
+      id,
+      () => ({ state: "new", sinceMs: nowMs, wait: undefined }),
+    );
     if (job.state === "running" && state !== "running") {
       job.wait!.endMs = job.sinceMs = nowMs;
       job.hasFailed = state === "retrying";

@@ -116,8 +116,6 @@ export class WorkerNetwork {
   #serviceOf(process: SimProcess): WorkerService {
     const { clock, system, workers } = process;
     const deps = { clock, system, workers: workers!, isMissing: () => false };
-    const service = this.#services.get(process) ?? new WorkerService(deps);
-    this.#services.set(process, service);
-    return service;
+    return this.#services.getOrInsertComputed(process, () => new WorkerService(deps));
   }
 }

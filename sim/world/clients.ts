@@ -92,8 +92,7 @@ export class Clients {
    * outcome may be handled at any time later: it never ends.
    */
   #ask(question: string): { over: (outcome: Commanded) => boolean } {
-    const open = this.#asking.get(question) ?? new Set();
-    this.#asking.set(question, open);
+    const open = this.#asking.getOrInsertComputed(question, () => new Set());
     const mine = { alone: open.size === 0 };
     for (const other of open) other.alone = false;
     open.add(mine);

@@ -50,8 +50,10 @@ export class Producers {
     const { process, wall } = this.options.next();
     process?.life.enter(async () => {
       const { system, clock, boot } = process;
-      const submissions = this.#submissions.get(process) ?? new OrderedSubmissions();
-      this.#submissions.set(process, submissions);
+      const submissions = this.#submissions.getOrInsertComputed(
+        process,
+        () => new OrderedSubmissions(),
+      );
       const ids = { next: () => actorId("unused") };
       const deps = {
         ...PLAIN_SUBMISSIONS,

@@ -159,9 +159,10 @@ export class OutageAlert {
   }
 
   #triesOf(channel: string): Tries {
-    const tries = this.#tries.get(channel) ?? { failures: 0, nextMs: -Infinity, checkpoint: null };
-    this.#tries.set(channel, tries);
-    return tries;
+    return this.#tries.getOrInsertComputed(
+      channel,
+      () => ({ failures: 0, nextMs: -Infinity, checkpoint: null }),
+    );
   }
 
   async #send(channel: string): Promise<void> {

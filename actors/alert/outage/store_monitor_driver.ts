@@ -142,15 +142,14 @@ export class StoreMonitor {
 
   #alertOf(outage: Outage, rule: AlertRule): OutageAlert {
     const id = incidentId(outage.about);
-    const alert = this.#alerts.get(id) ?? new OutageAlert(outage, {
-      ...this.options,
-      rule,
-      boot: this.options.nodes.self,
-      silencedUntilMs: () => this.#silences.get(id) ?? 0,
-      compare: (note) => this.#compare(note),
-    });
-    this.#alerts.set(id, alert);
-    return alert;
+    return this.#alerts.getOrInsertComputed(id, () =>
+      new OutageAlert(outage, {
+        ...this.options,
+        rule,
+        boot: this.options.nodes.self,
+        silencedUntilMs: () => this.#silences.get(id) ?? 0,
+        compare: (note) => this.#compare(note),
+      }));
   }
 
   #handOver(id: string): void {

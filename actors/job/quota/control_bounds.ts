@@ -128,8 +128,7 @@ export class ControlBounds {
 
   #count(queue: string, load: Load): void {
     const kind = kindOf(queue);
-    const ofKind = this.#loads.get(kind) ?? new Map<string, Load>();
-    this.#loads.set(kind, ofKind);
+    const ofKind = this.#loads.getOrInsertComputed(kind, () => new Map<string, Load>());
     for (const scope of [ALL, ...namespacesOver(queue)]) addTo(ofKind, scope, load);
   }
 }

@@ -281,8 +281,7 @@ export class LocalPermits {
     const byLimiter = new Map<ActorId, LocalLimit[]>();
     for (const gate of this.#due) {
       if (this.#asking.has(gate.limiter)) continue;
-      const gates = byLimiter.get(gate.limiter) ?? [];
-      byLimiter.set(gate.limiter, gates);
+      const gates = byLimiter.getOrInsertComputed(gate.limiter, () => []);
       if (gates.length < CLAIM_GATES_MAX) gates.push(gate);
     }
     return [...byLimiter].map(([limiter, gates]) => this.#claim(limiter, gates, nowMs));

@@ -4,12 +4,14 @@
  * Source: the file `systemv` of the tz database until 2020a, as ICU keeps it: the rule since 1976.
  * @module
  */
-import type { Stretch } from "./zone.ts";
 
 const HOUR_MS = 3_600_000;
 
 /** The span that contains `atMs`; undefined for any other zone. */
-export function systemVStretch(id: string, atMs: number): Stretch | undefined {
+export function systemVStretch(
+  id: string,
+  atMs: number,
+): Record<"fromMs" | "toMs" | "offsetMs", number> | undefined {
   const [, hours, summer] = /^SystemV\/[A-Z]+(\d+)([A-Z]*)$/.exec(id) ?? [];
   if (hours === undefined) return undefined;
   const winterMs = -Number(hours) * HOUR_MS;

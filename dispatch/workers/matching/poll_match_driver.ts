@@ -64,8 +64,7 @@ export class PollMatch {
     for (const take of this.takes) yield this.#demandOf(take);
     for (const poll of waitingFor(pool)) {
       if (pool.jobs.needsNewPoll && poll.isOld) continue;
-      const take = this.ownTakes.get(poll) ?? takeOf(poll);
-      this.ownTakes.set(poll, take);
+      const take = this.ownTakes.getOrInsertComputed(poll, () => takeOf(poll));
       yield this.#demandOf(take);
     }
     if (remoteOf(pool).mayExist || pool.jobs.level || pool.probations) {

@@ -5,7 +5,7 @@
  * once, as `too-long`, and skipped to its end; the lines after it are intact. submit.N3. Blank lines are left out.
  * @module
  */
-import { joined } from "../../http/body.ts";
+import { Buffer } from "node:buffer";
 
 /** One line, without its end; or word of one that was too long. */
 export type Line = { readonly kind: "line"; readonly bytes: Uint8Array } | {
@@ -40,7 +40,7 @@ export class LineSplitter {
 
   *#complete(rest: Uint8Array): Generator<Line> {
     yield* this.#hold(rest);
-    const bytes = this.#parts.length === 1 ? this.#parts[0] : joined(this.#parts, this.#held);
+    const bytes = this.#parts.length === 1 ? this.#parts[0] : Buffer.concat(this.#parts);
     this.#parts = [];
     this.#held = 0;
     const skipped = this.#skipping;

@@ -69,8 +69,7 @@ export class GroupMapping {
     const parts = new Map<number, { group: number; items: Item[]; places: number[] }>();
     items.forEach((item, place) => {
       const group = groupOf(item);
-      const part = parts.get(group) ?? { group, items: [], places: [] };
-      parts.set(group, part);
+      const part = parts.getOrInsertComputed(group, () => ({ group, items: [], places: [] }));
       part.items.push(item);
       part.places.push(place);
     });

@@ -21,12 +21,12 @@ const ENDS_WITH_NUMBER = /"\s*:\s*-?\d+(\.\d+)?$/;
 
 /** A test of whether a job has the text, in any case. A payload is compared as JSON, and without its escapes. */
 export function textTest(search: string): (id: string, job: JobState) => boolean {
-  const wanted = search.toLowerCase().replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+  const wanted = search.toLowerCase();
   const end = ENDS_WITH_NUMBER.test(search) ? String.raw`(?!\d|\.0*[1-9]|[.0]*e[+-]?\d)` : "";
   // It may be copied from a payload that is shown with indentation.
-  const inText = new RegExp(wanted.replace(/" ?: ?/g, '" ?: ?') + end);
+  const inText = new RegExp(wanted.split(/" ?: ?/).map(RegExp.escape).join('" ?: ?') + end);
   // Only whole words of an id: generated ones contain any short text by chance.
-  const inId = new RegExp(`(?<![a-z0-9])${wanted}(?![a-z0-9])`);
+  const inId = new RegExp(`(?<![a-z0-9])${RegExp.escape(wanted)}(?![a-z0-9])`);
   const meansWholeId = /[@~]/.test(search);
   const has = (text: string) => inText.test(text.toLowerCase());
   return (id, { spec, error }) =>

@@ -81,8 +81,10 @@ function stepFinder({ id, job, lines }: PastJob): (undo: Submission) => FoundSte
       const place = childPlace({ ...step, kind: "undo" }, handler);
       return childId(companionId(id, submittedName(id, { series: childSeries }, place)));
     };
-    const byId = byHandler.get(handler) ?? new Map(steps.map((step) => [idOf(step), step]));
-    byHandler.set(handler, byId);
+    const byId = byHandler.getOrInsertComputed(
+      handler,
+      () => new Map(steps.map((step) => [idOf(step), step])),
+    );
     return byId.get(undoId);
   };
 }
