@@ -30,11 +30,7 @@ import type { Mutable } from "../runtime/mutable.ts";
 import type { JournalLine } from "../runtime/store/port.ts";
 import type { ActorSystem } from "../runtime/system/actor_system.ts";
 import { isPostponed, type PauseScope } from "../actors/job/attempt/postponement.ts";
-import {
-  MAX_FAILURES_REVISION,
-  type WaitAnswer,
-  type WaitRequest,
-} from "../actors/job/attempt/waits.ts";
+import { REVISION, type WaitAnswer, type WaitRequest } from "../actors/job/attempt/waits.ts";
 import type {
   AttemptKey,
   AttemptNews,
@@ -290,7 +286,7 @@ export class Attempts implements AttemptReports {
     }
     if (hasHistory) return void this.#runWithSteps(attempt, order);
     const { valueBytesMax } = this.#options;
-    execution.run({ ...order, steps: [], revision: MAX_FAILURES_REVISION, valueBytesMax });
+    execution.run({ ...order, steps: [], revision: REVISION, valueBytesMax });
   }
 
   /** A worker has the attempt's input, which needs no more room here (dispatch.HG4). */
@@ -595,7 +591,7 @@ export class Attempts implements AttemptReports {
     this.#writerOf(attempt).resumeAfter(steps, order.waitSummary?.begun);
     for (const step of history.steps) attempt.failures = withFailureOf(step, attempt.failures);
     const { valueBytesMax } = this.#options;
-    attempt.execution.run({ ...order, ...history, revision: MAX_FAILURES_REVISION, valueBytesMax });
+    attempt.execution.run({ ...order, ...history, revision: REVISION, valueBytesMax });
   }
 
   /** A timer can fire early: it has a longest delay, and the clock may be set back. */

@@ -115,7 +115,7 @@ export const LOG_EVENTS: Readonly<Record<string, Readonly<Record<string, string>
     "job.place-lost":
       "This node lacks `jobs.finishStartedFirst`, and has taken [a workflow's place](queues.md#a-workflows-place) away.",
     "queue.weight-limited":
-      "A queue [may get less than its weight](queues.md#how-queues-take-turns), because it has a rate, ordered keys or, with several nodes, other limits. Also logged if it has workers of its own beside shared ones, or if an older node has joined.",
+      "A queue [may get less than its weight](queues.md#how-queues-take-turns), because it has a rate, ordered keys or, with several nodes, other limits. Also logged if it has workers of its own beside shared ones.",
     "queue.holds-slots":
       "A queue's jobs [hold the slots](queues.md#how-queues-take-turns) that a queue with a higher weight waits for. Logged once for each queue.",
     "schedule.late":

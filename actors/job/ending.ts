@@ -561,7 +561,7 @@ function postponed(
   outcome: End<"interrupted">,
 ): JobStep {
   const { job, nowMs } = ending;
-  const { error: why, rerun } = outcome;
+  const { rerun } = outcome;
   const limit = job.spec.maxPostponements ?? ending.terms.maxPostponementsOf(job.spec);
   const counts = raisedCounts(job, outcome, limit);
   if (limit !== undefined && (counts.postponements ?? 0) > limit) {
@@ -575,7 +575,7 @@ function postponed(
   // It starts over from an earlier checkpoint, and needs no pause. Dropping the note makes that happen only once.
   const isGoingBack = job.waits?.checkpointFinal && job.checkpointNote !== undefined;
   const runAtMs = isGoingBack ? Math.max(askedMs, nowMs) : resumesAtMs(askedMs, nowMs);
-  const error = why.code === AWAITS_UPGRADE ? why : postponedReport(runAtMs);
+  const error = postponedReport(runAtMs);
   const past = recorded(ending, "interrupted", error);
   const step = transitionTo(ending.job, {
     ...OVER,

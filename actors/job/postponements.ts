@@ -17,7 +17,7 @@
 import type { ActorId } from "../../runtime/ids.ts";
 import type { AttemptOutcome } from "./attempt/attempt.ts";
 import type { ErrorReport } from "./attempt/error.ts";
-import { AWAITS_UPGRADE, type PauseScope, RESTART_AT_MS } from "./attempt/postponement.ts";
+import { type PauseScope, RESTART_AT_MS } from "./attempt/postponement.ts";
 import type { HandlerWarning } from "./messages.ts";
 import type { JobSpec } from "./spec.ts";
 import type { JobState } from "./state.ts";
@@ -99,11 +99,11 @@ export function withPassage(step: JobStep): JobStep {
 /** The counts that a postponement raises (job.PP1). A job without a limit counts only its cooldowns. */
 export function raisedCounts(
   job: JobState,
-  { error, postponedToMs, pause }: Extract<AttemptOutcome, { kind: "interrupted" }>,
+  { postponedToMs, pause }: Extract<AttemptOutcome, { kind: "interrupted" }>,
   limit: number | undefined,
 ): Counts {
   const isRestart = postponedToMs === RESTART_AT_MS && pause === undefined;
-  if (isRestart || error.code === AWAITS_UPGRADE) return {};
+  if (isRestart) return {};
   const pausesOthers = pause === "queue" || pause === "key" && job.spec.concurrencyKey !== null;
   return {
     ...(limit !== undefined && { postponements: (job.postponements ?? 0) + 1 }),

@@ -34,15 +34,13 @@ export function largeInputChars(
  * Tells whether a handler may return or pass on this JSON text. One that isn't large always fits, because earlier
  * versions counted characters. `bytesMax`: as in an attempt's `valueBytesMax`.
  */
-export function fitsLimit(text: string, bytesMax: number | undefined): boolean {
-  return largeChars(text) === 0 || bytesMax !== undefined && !exceedsBytes(text, bytesMax);
+export function fitsLimit(text: string, bytesMax: number = SMALL_VALUE_BYTES_MAX): boolean {
+  return largeChars(text) === 0 || !exceedsBytes(text, bytesMax);
 }
 
 /** That limit, for messages. */
-export function limitText(bytesMax: number | undefined): string {
-  return bytesMax === undefined
-    ? `${SMALL_VALUE_BYTES_MAX} bytes of JSON, the limit until every node has version 0.6.0`
-    : `${bytesMax} bytes of JSON (${VALUE_SETTING})`;
+export function limitText(bytesMax: number = SMALL_VALUE_BYTES_MAX): string {
+  return `${bytesMax} bytes of JSON (${VALUE_SETTING})`;
 }
 
 /** The end of a sentence about a value that is too large. */

@@ -2,7 +2,7 @@
  * Problems: when an active schedule needs a person, and the words for that in logs, alerts and the API.
  *
  * A schedule is `blocked` when its times keep passing without a run, and `undeclared` when the code that declared it is
- * gone. Older nodes keep these marks without updating them, so read them with {@link blockageOf} and {@link problemsOf}.
+ * gone. Earlier versions may have left these marks out of date, so read them with {@link blockageOf} and {@link problemsOf}.
  *
  * Not here: noticing that nobody declares a schedule (services/schedules/schedule_monitor.ts).
  * @module

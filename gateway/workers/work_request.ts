@@ -27,17 +27,12 @@ import {
   FAN_OUT_CONCURRENCY,
   FAN_OUT_ITEMS_MAX,
   FAN_OUT_PAGES_MAX,
-  HOLD_REVISION,
   ITEMS_PER_PAGE_MAX,
-  MAX_FAILURES_REVISION,
   NEW_WAITS_MAX,
-  ORDER_REVISION,
   REPORTED_NAME_CHARS_MAX,
   REVISION,
   SIGNAL_NAME,
   SIGNAL_NAME_RULE,
-  STARTS_REVISION,
-  STREAM_REVISION,
   WAIT_ID_CHARS_MAX,
   WAIT_NAME_CHARS_MAX,
   WAIT_PAYLOAD_CHARS_MAX,
@@ -258,14 +253,8 @@ const waitsShape = {
     PAYLOADS_RULE,
   ),
   awaited: z.array(waitId).max(2 * JOURNAL_LINES_MAX),
-  revision: z.literal([
-    REVISION,
-    HOLD_REVISION,
-    STARTS_REVISION,
-    ORDER_REVISION,
-    STREAM_REVISION,
-    MAX_FAILURES_REVISION,
-  ])
+  // The libraries of 0.10.0 name 2.
+  revision: z.int().min(2).max(REVISION)
     .optional(),
 };
 

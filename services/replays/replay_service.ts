@@ -4,8 +4,8 @@
  */
 import {
   type ItemOutcome,
-  ORDER_REVISION,
   OUTCOMES_PER_PAGE,
+  REVISION,
   type WaitRequest,
 } from "../../actors/job/attempt/waits.ts";
 import { isUntouched, orderOf, submitterOf } from "../../actors/job/start.ts";
@@ -148,7 +148,7 @@ export class ReplayService {
     return {
       ...attempt,
       ...read.history,
-      revision: ORDER_REVISION,
+      revision: REVISION,
       traceparent: undefined,
       traceContext: undefined,
       hasSteps: undefined,

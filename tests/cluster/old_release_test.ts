@@ -43,7 +43,10 @@ Deno.test("a node and the libraries of 0.9.0 are refused", { ignore }, async (te
   for (const language of LANGUAGES.filter(({ settings }) => settings === undefined)) {
     await test.step(`its client and worker in ${language.name} show the refusal`, async () => {
       const command = await commandOf(language, source);
-      await using scene = new Scene({ nodes: [node.url], command }, language.name);
+      await using scene = new Scene(
+        { nodes: [node.url], settings: undefined, command },
+        language.name,
+      );
       const answer = await scene.client().call({ call: "submit", name: "mail", payload: 1 });
       assert.deepEqual(answer, { error: "refused", status: 400 });
       const worker = scene.launch();

@@ -118,7 +118,7 @@ export interface AttemptOrder {
   readonly lateFromMs?: number | undefined;
   /** The requested due time, without a schedule's jitter (ms, wall clock): `ctx.scheduledFor`. */
   readonly scheduledForMs: number;
-  /** The number of the job's last attempt under its present rules; absent: its owner is of version 0.3.0. */
+  /** The number of the job's last attempt under its present rules. */
   readonly maxAttempts?: number | undefined;
   /** The attempts before its last manual retry. Absent: its handler's rules won't replace the present ones. */
   readonly spentBefore?: number | undefined;
@@ -131,9 +131,9 @@ export interface AttemptOrder {
   /** The job keeps that checkpoint for good: its attempts replay the later ones. */
   readonly checkpointFinal?: true | undefined;
   readonly checkpointNote?: string | undefined;
-  /** From the dispatcher: all nodes know this revision of the worker protocol. Absent: only the first. */
+  /** From the dispatcher: the revision of the worker protocol. */
   readonly revision?: number | undefined;
-  /** From the dispatcher: the limit of results and payloads (../value_limit.ts). Absent: a node is too old for large ones. */
+  /** From the dispatcher: the limit of results and payloads (../value_limit.ts). */
   readonly valueBytesMax?: number | undefined;
   /** The steps that earlier attempts completed; of two for the same use the later one counts. */
   readonly steps: Iterable<KeptStep>;
@@ -172,11 +172,11 @@ export interface AttemptOrder {
   readonly metadata?: NamedTexts;
   /** Absent: the job has none. */
   readonly tags?: readonly string[];
-  /** When the job was created (ms, wall clock); absent: its owner is older than 0.6.0. */
+  /** When the job was created (ms, wall clock). */
   readonly createdAtMs?: number;
   /** Absent: the job has none. */
   readonly concurrencyKey?: string;
-  /** Absent: it can submit no jobs, because the version of its job's owner does not support that. */
+  /** Absent: it can submit no jobs. */
   readonly submitter?: SubmissionScope;
 }
 

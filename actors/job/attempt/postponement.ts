@@ -44,20 +44,8 @@ export function continuedReport(run: number): ErrorReport {
   return { name: CONTINUED_NAME, message: `the handler continued the job as new, with run ${run}` };
 }
 
-/** How long a job is put off when it needs something that a node of its cluster is too old for, ms. */
-const UPGRADE_POSTPONED_MS = 10_000;
-/** The `code` of its error. */
+/** The `code` of the stored error of an attempt that a version up to 0.10.0 has put off for the sake of an older node. */
 export const AWAITS_UPGRADE = "AWAITS_UPGRADE";
-
-/** The end of such a job's attempt at `nowMs`. */
-export function untilUpgrade(
-  why: string,
-  nowMs: number,
-): AttemptOutcome & { readonly kind: "interrupted" } {
-  const message = `the job is postponed until the upgrade is over: ${why}`;
-  const error = { name: POSTPONED_NAME, message, code: AWAITS_UPGRADE };
-  return { kind: "interrupted", error, postponedToMs: nowMs + UPGRADE_POSTPONED_MS };
-}
 
 /** Tells whether the job's latest attempt put it off, was suspended, or continued it as new. */
 export function wasPostponed({ attempts }: Pick<JobState, "attempts">): boolean {

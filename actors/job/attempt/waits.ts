@@ -11,22 +11,8 @@ import type { Submission } from "../submitting/submission.ts";
 import type { EmitReport } from "./chunks.ts";
 import type { ErrorReport } from "./error.ts";
 
-/** The revision of the worker protocol that every node knows. Attempts and reports don't name it. */
-export const FIRST_REVISION = 1;
-/** The revision that has tries of steps, undo, continuing, and stored empty fan-outs. */
-export const REVISION = 2;
-/** The one that holds jobs, and has cursors and undos of calls. Only attempts name it: reports need not. */
-export const HOLD_REVISION = 3;
-/** The one in which steps have starts and durations, and jobs a status. Likewise. */
-export const STARTS_REVISION = 4;
-/** The one in which steps and waits record their order (`CallOrder`), steps their status, and jobs can pause. Likewise. */
-export const ORDER_REVISION = 5;
-/** The one in which steps can emit (chunks.ts). Likewise. */
-export const STREAM_REVISION = 6;
-/** The one in which a fan-out can have `maxFailures`. Likewise. */
-export const MAX_FAILURES_REVISION = 7;
-/** The same one also takes the undo of a dropped result. */
-export const DROPPED_UNDO_REVISION = 7;
+/** The revision of the worker protocol. Attempts name it, and a worker refuses a lower one. */
+export const REVISION = 7;
 /** What the name of a step's backoff, which is a sleep, ends with. */
 export const BACKOFF = " (retry)";
 /** Characters of one step's cursor, and of all that a job keeps, with their steps' names: they are in its head. */

@@ -19,7 +19,7 @@ const DELAY_MS_MAX = 300_000;
 const JITTER_FACTOR = 1.25;
 /** Room for a kind and the name of any step or wait. */
 const CHANGE_CHARS_MAX = 250;
-/** Workers of 0.4.0 call this a mismatch too. But no rollback heals it, and each try would repeat work outside of steps. */
+/** Libraries up to 0.10.0 may have reported this as a mismatch. But no rollback heals it, and each try would repeat work outside of steps. */
 const SKIPPED_SLEEP = "a checkpoint has skipped a sleep";
 
 /** Tells whether `error` is a job's own mismatch, and not the copy of a child's. */

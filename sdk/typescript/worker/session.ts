@@ -16,7 +16,7 @@ import { hostname } from "node:os";
 import { performance } from "node:perf_hooks";
 import process from "node:process";
 import { setImmediate } from "node:timers";
-import { MAX_FAILURES_REVISION } from "../../../actors/job/attempt/waits.ts";
+import { REVISION } from "../../../actors/job/attempt/waits.ts";
 import { STEPS_RESTART_MARK } from "../../../runtime/defaults.ts";
 import type { Timer } from "../../../runtime/clock.ts";
 import { VERSION } from "../../../runtime/version.ts";
@@ -348,7 +348,7 @@ export class Session {
     this.#isPolling = false;
     if (!this.#holdings.finishPoll(attempts)) return this.#heartbeats.reportLostPoll();
     for (const attempt of attempts ?? []) {
-      if ((attempt.revision ?? 0) < MAX_FAILURES_REVISION) this.#refuse(attempt);
+      if ((attempt.revision ?? 0) < REVISION) this.#refuse(attempt);
       else if (this.#freeSlots > 0) this.#attempts.start(attempt); // (worker.S2)
       else this.#attempts.giveBack(attempt);
     }
