@@ -251,7 +251,7 @@ Deno.test("result() asks again when a wait is over, and reads the job when waits
   });
 });
 
-Deno.test("result() follows the job's events on a node that can't wait for jobs", async () => {
+Deno.test("result() follows the job's events if a proxy refuses the route for waits", async () => {
   const done = { ...JOB, state: "completed", result: { sent: true } };
   const { client, seen, waits } = scripted(
     refusal(404),

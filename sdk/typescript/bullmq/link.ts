@@ -252,17 +252,6 @@ export function unless<Answer>(
   });
 }
 
-/** The answer; that of `fallback` if the node, or one in its cluster, is too old for the request. */
-export function orOnOlderNode<Answer>(
-  request: Promise<Answer>,
-  fallback: () => Promise<Answer>,
-): Promise<Answer> {
-  return request.catch((error) => {
-    if (error instanceof RefusedError && /^(invalid|conflict)$/.test(error.kind)) return fallback();
-    throw error;
-  });
-}
-
 /** The request may or may not have taken effect. */
 export function isUnanswered(error: unknown): boolean {
   if (!(error instanceof RefusedError)) return error instanceof UnreachableError;

@@ -22,7 +22,7 @@ import {
 } from "./job_fields.ts";
 import { readLog } from "./job_log.ts";
 import { globalLimit } from "./limiter.ts";
-import { type Filter, isKept, orOnOlderNode, PAGE_JOBS } from "./link.ts";
+import { type Filter, isKept, PAGE_JOBS } from "./link.ts";
 import { metricsOf, prometheusTextOf, workersOf } from "./monitoring.ts";
 import { shownIdOf } from "./names.ts";
 import { nextRuns } from "./next_runs.ts";
@@ -416,14 +416,13 @@ export class QueueGetters<Found extends Job = Job, Events = unknown>
     const { jobs, cursor } = await client.jobs({ queue, ...FILTERS.prioritized[0], limit: 1 });
     if (cursor === null) return split(jobs.length);
     // Both are of one moment: a difference would be off by the jobs that came in between.
-    const counted = client.matching({ queue, state: "pending" }).priorities().then((all) => {
-      const sums = { plain: 0, prioritized: 0 };
-      for (const { priority, count } of all) {
-        sums[priority < PRIORITY_FIRST ? "prioritized" : "plain"] += count;
-      }
-      return sums;
-    });
-    return await orOnOlderNode(counted, () => this.#countTagged(PRIORITIZED).then(split));
+    const sums = { plain: 0, prioritized: 0 };
+    for (
+      const { priority, count } of await client.matching({ queue, state: "pending" }).priorities()
+    ) {
+      sums[priority < PRIORITY_FIRST ? "prioritized" : "plain"] += count;
+    }
+    return sums;
   }
 
   /** The store counts all jobs that wait. Only if some do so in `job.ctx` must they be read. */
@@ -437,10 +436,7 @@ export class QueueGetters<Found extends Job = Job, Events = unknown>
       ),
     );
     if (others.every(({ jobs, cursor }) => jobs.length === 0 && cursor === null)) return scheduled;
-    return await orOnOlderNode(
-      client.matching({ queue, waitingFor: "flow" }).count(),
-      () => Promise.resolve(0),
-    );
+    return await client.matching({ queue, waitingFor: "flow" }).count();
   }
 
   #countTagged(tag: string): Promise<number> {

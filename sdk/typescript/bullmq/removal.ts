@@ -9,7 +9,7 @@
  */
 import type { ActionCounts, Job as StoredJob, JobCommand, JobFilter } from "../client.ts";
 import { originOf } from "./job_fields.ts";
-import { type Filter, isUnanswered, type Link, orOnOlderNode, TRIES_MAX, unless } from "./link.ts";
+import { type Filter, isUnanswered, type Link, TRIES_MAX, unless } from "./link.ts";
 import { isCut, shownIdOf } from "./names.ts";
 
 /** The most that the API takes. */
@@ -36,19 +36,7 @@ export interface Choice {
 }
 
 /** Oldest first, which is how workers would take them. */
-export function choose(link: Link, choice: Choice): Promise<Chosen[]> {
-  const { queued, ...filter } = choice.filter;
-  if (!queued) return list(link, choice);
-  return orOnOlderNode(list(link, choice), () =>
-    list(link, {
-      ...choice,
-      filter,
-      isMeant: (job, atMs) =>
-        job.finishedAt === null && job.state !== "running" && choice.isMeant(job, atMs),
-    }));
-}
-
-async function list(
+export async function choose(
   link: Link,
   { filter, isMeant, most = Infinity, hasRunning }: Choice,
 ): Promise<Chosen[]> {
@@ -68,11 +56,7 @@ async function list(
 
 /** Deletes those that still wait, and haven't run since they were chosen. Tells whether that were all. */
 export function removeQueued(link: Link, jobs: readonly Chosen[]): Promise<boolean> {
-  return inBatches(jobs, (batch) =>
-    orOnOlderNode(
-      apply(link, "purge", { ...unchanged(batch), queued: true }),
-      async () => (await Promise.all(batch.map((one) => removeAlone(link, one)))).every(Boolean),
-    ));
+  return inBatches(jobs, (batch) => apply(link, "purge", { ...unchanged(batch), queued: true }));
 }
 
 /** The same for finished jobs. */
@@ -98,14 +82,9 @@ export async function removeAll(link: Link, jobs: readonly Chosen[]): Promise<vo
 /** Those of `jobs` that no longer exist. */
 export async function goneOf(link: Link, jobs: readonly Chosen[]): Promise<Chosen[]> {
   const to = after([jobs.reduce((latest, { createdMs }) => Math.max(latest, createdMs), 0)]);
-  const left = await list(link, { filter: { to }, isMeant: () => true, hasRunning: true });
+  const left = await choose(link, { filter: { to }, isMeant: () => true, hasRunning: true });
   const createdMs = new Map(left.map((one) => [one.id, one.createdMs]));
   return jobs.filter((one) => createdMs.get(one.id) !== one.createdMs);
-}
-
-async function removeAlone(link: Link, { id, changedMs }: Chosen): Promise<boolean> {
-  const job = await link.read(id);
-  return job === undefined || chosenOf(link, job).changedMs === changedMs && await link.remove(job);
 }
 
 async function inBatches(
