@@ -29,7 +29,6 @@ export class Handlers {
 
   constructor(
     private readonly random: Random,
-    private readonly isStrict: boolean,
     private readonly afterEmit: Mutation["afterEmit"],
   ) {}
 
@@ -37,7 +36,6 @@ export class Handlers {
   define(name: string, clock: Clock): JobDefinition<never> {
     return defineJob({
       name,
-      strict: this.isStrict,
       run: async (ctx, { runs: [parts = [], ...runs], failShare }: Program) => {
         await this.#runParts(parts, { ctx, clock, around: [] });
         if (this.#fails(failShare)) throw new Error("the attempt fails as planned");
@@ -57,7 +55,7 @@ export class Handlers {
   async #runStep(step: PlannedStep, place: Place): Promise<void> {
     const { ctx } = place;
     const { name, key, timeoutMs: timeout, retry, hasUndo, isCaught } = step;
-    const options = { ...(key && { key }), timeout, retry, undo: hasUndo ? "noop" : undefined };
+    const options = { key, timeout, retry, undo: hasUndo ? "noop" : undefined };
     try {
       await ctx.step(name, () => this.#runTry(step, place), options);
     } catch (error) {

@@ -11,7 +11,7 @@ export const HEAL_MS = 24_000;
 
 export interface PlannedStep {
   readonly name: string;
-  readonly key?: number;
+  readonly key: number;
   /** `equal`: all tries of all such steps emit one text. `large` and `burst` fill several reports. */
   readonly style: "own" | "equal" | "large" | "burst";
   /** Of each try, before its inner parts and after them. */
@@ -90,19 +90,16 @@ export interface WorldPlan {
 }
 
 export interface StreamPlan extends WorldPlan {
-  /** The handlers are strict, so each step has a key. Otherwise names are used again. */
-  readonly isStrict: boolean;
   readonly jobs: readonly PlannedJob[];
 }
 
 export function streamPlanOf(seed: number): StreamPlan {
   const random = new Random(seed).fork("streams");
-  const isStrict = random.chance(0.4);
-  const jobs = times(random.int(3, 6), (at) => drawJob(`job-${at}`, random, isStrict));
+  const jobs = times(random.int(3, 6), (at) => drawJob(`job-${at}`, random));
   // Most faults come while some job is at work.
   const busyMs = jobs.flatMap(({ atMs, commands }) => [atMs, ...commands.map((one) => one.atMs)]);
   const faults = drawFaults(random, busyMs);
-  return { nodes: 1 + seed % 3, isStrict, loss: random.pick([0, 0.02, 0.1]), jobs, faults };
+  return { nodes: 1 + seed % 3, loss: random.pick([0, 0.02, 0.1]), jobs, faults };
 }
 
 /** Faults that begin soon after some of these times. */
@@ -125,12 +122,12 @@ export function textOfStreamPlan({ nodes, jobs, faults }: StreamPlan): string {
   return `${jobs.length} jobs on ${nodes} node(s), with ${kinds || "no faults"}`;
 }
 
-function drawJob(id: string, random: Random, isStrict: boolean): PlannedJob {
+function drawJob(id: string, random: Random): PlannedJob {
   const atMs = random.int(BEGIN_MS, BEGIN_MS + 6_000);
   const hasUndos = random.chance(0.3);
   const runs = times(
     random.chance(0.2) ? random.pick([2, 3, 6]) : 1,
-    () => drawRun(random, { hasUndos, isStrict }),
+    () => drawRun(random, { hasUndos }),
   );
   const names = runs.at(-1)!.flatMap(namesOf);
   const commands = times(random.int(0, 4) + (hasUndos ? 3 : 0), (): PlannedCommand[] => {
@@ -158,11 +155,10 @@ function drawJob(id: string, random: Random, isStrict: boolean): PlannedJob {
 
 function drawRun(
   random: Random,
-  { hasUndos, isStrict }: Record<"hasUndos" | "isStrict", boolean>,
+  { hasUndos }: { hasUndos: boolean },
 ): Part[] {
   let keys = 0;
-  /** Only steps in a row share a name without having keys. Those inside a step with a key need one too. */
-  const step = (name: string, depth: number, needsKeys: boolean): PlannedStep => {
+  const step = (name: string, depth: number): PlannedStep => {
     const style = random.chance(0.06)
       ? random.pick(["large", "burst"] as const)
       : random.pick(["own", "own", "equal"] as const);
@@ -170,10 +166,10 @@ function drawRun(
     const count = () => style === "burst" ? random.int(0, 1_300) : random.int(0, 5);
     return {
       name,
-      ...(needsKeys && { key: ++keys }),
+      key: ++keys,
       style,
       chunks: [count(), hasInner ? count() : 0],
-      inner: hasInner ? times(random.int(1, 2), () => part(`${name}.`, depth + 1, needsKeys)) : [],
+      inner: hasInner ? times(random.int(1, 2), () => part(`${name}.`, depth + 1)) : [],
       awaits: random.chance(0.6),
       gapMs: style === "burst" ? 0 : random.pick([0, 30, 250]),
       failShare: random.pick([0, 0.2, 0.5]),
@@ -185,15 +181,14 @@ function drawRun(
       returnsEarly: random.chance(0.6),
     };
   };
-  const part = (prefix: string, depth: number, needsKeys: boolean): Part => {
+  const part = (prefix: string, depth: number): Part => {
     const name = prefix + random.pick(["ask", "answer", "answer"]);
-    if (random.chance(0.75)) return step(name, depth, needsKeys);
-    const hasKeys = needsKeys || random.chance(0.5);
-    const branch = (at: number) => step(hasKeys ? name : `${name}${at}`, depth, hasKeys);
+    if (random.chance(0.75)) return step(name, depth);
+    const branch = () => step(name, depth);
     return { parallel: times(random.int(2, 3), branch) };
   };
   const sleep = () => random.chance(0.25) ? [{ sleepMs: random.int(10, 1_000) }] : [];
-  return times(random.int(1, 3), () => [...sleep(), part("", 0, isStrict)]).flat();
+  return times(random.int(1, 3), () => [...sleep(), part("", 0)]).flat();
 }
 
 function namesOf(part: Part): string[] {

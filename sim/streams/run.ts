@@ -29,8 +29,7 @@ export const STREAM_CHECKER = "streams";
 
 const END_MS = HEAL_MS + 120_000;
 const REQUEST_MS = 2_000;
-/** The last is the refusal for a handler that isn't strict, and uses the name of a failed inner step again. */
-const PLANNED_FAILURE = /as planned|^StepTimeoutError|^AttemptLost|results are ambiguous/;
+const PLANNED_FAILURE = /as planned|^StepTimeoutError|^AttemptLost/;
 
 /** Runs one seed; its verdict has up to `lines` of the last events. */
 export async function runStreams(
@@ -55,7 +54,7 @@ class World extends WholeWorld {
     mutation: Mutation | undefined,
   ) {
     super(plan, random, mutation);
-    this.#handlers = new Handlers(random.fork("handlers"), plan.isStrict, mutation?.afterEmit);
+    this.#handlers = new Handlers(random.fork("handlers"), mutation?.afterEmit);
   }
 
   get observer(): Endings {

@@ -92,7 +92,6 @@ export class WholeNode {
       clock,
       handlers: [options.handlerOn(clock)],
       middleware: [],
-      strict: true,
       defaults: config.handlers,
       readSubmission: node.submissions.read,
       began: node.submissions.began,

@@ -173,7 +173,7 @@ class Interpreter {
     const name = nameOf(path);
     switch (racer.op) {
       case "step":
-        return ctx.step(name, () => this.host.work(racer.ms, path).then(() => path));
+        return ctx.step(path, () => this.host.work(racer.ms, path).then(() => path));
       case "sleep":
         return ctx.sleep(racer.ms, racer.named ? { name } : {}).then(() => path);
       case "time-out":
@@ -211,7 +211,7 @@ class Interpreter {
     const payloads = items.map((item, at) => this.#payload(`${path}.i${at}`, item));
     const options = { queue: child.queue, retry: RETRY, concurrency, maxFailures };
     const batch = await this.ctx.callEach<WorkflowResult>(child.handler, payloads, options);
-    return await this.ctx.step(nameOf(path), async () => {
+    return await this.ctx.step(path, async () => {
       const outcomes: unknown[] = [];
       for await (const one of batch) {
         outcomes.push(
@@ -236,7 +236,7 @@ class Interpreter {
   }
 }
 
-/** All rounds of a loop use the same names. */
+/** The waits of all rounds of a loop have the same names. */
 function nameOf(path: string): string {
   return path.replaceAll(/#\d+/g, "");
 }

@@ -35,7 +35,6 @@ Deno.test(`only the ${FAILED} failed items of ${ITEMS} run again, although their
   });
   const upload = defineJob({
     name: "upload",
-    strict: true,
     async run(ctx) {
       const batch = await ctx.callEach(embed, items, { concurrency: 40 });
       if (batch.failed > 0) throw failure(`${batch.failed} failed`);

@@ -33,7 +33,6 @@ async function repairOrders(): Promise<void> {
   let [rate, onTax] = [16, () => {}];
   const order = defineJob({
     name: "order",
-    strict: true,
     async run(ctx) {
       const act = (what: string) =>
         void effects.get(ctx.jobId)!.set(ctx.currentStep().idempotencyKey, what);

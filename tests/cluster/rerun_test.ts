@@ -44,7 +44,7 @@ Deno.test(
     };
     const refunded = Promise.withResolvers<void>();
     const refund = () => (done.push("refund"), refunded.resolve());
-    const handlers = [{ name: "order", strict: true, run }, { name: "refund", run: refund }];
+    const handlers = [{ name: "order", run }, { name: "refund", run: refund }];
     const worker = createWorker({ url, key: "boss", handlers });
     await worker.start();
     try {

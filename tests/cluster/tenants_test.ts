@@ -12,7 +12,6 @@ const ITEMS = 250;
 const IMPORT = `export default {
   name: "import",
   isolation: "inline",
-  strict: true,
   async run(ctx, { customer, round }) {
     if (round === 2) return await ctx.submit("row", null, { id: "receipt-" + customer });
     const rows = Array.from({ length: customer === 17 ? ${ITEMS} : 1 }, () => true);
@@ -23,7 +22,6 @@ const IMPORT = `export default {
 const ROW = `export default {
   name: "row",
   isolation: "inline",
-  strict: true,
   async run(ctx, hasMore) {
     await ctx.waitFor("go", { timeout: 1 }).catch(() => {});
     if (hasMore) await ctx.submit("row", false);

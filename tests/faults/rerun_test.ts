@@ -30,7 +30,6 @@ function provider(ctx, name, answer, options) {
 export default {
   name: "order",
   isolation: "inline",
-  strict: true,
   async run(ctx) {
     await provider(ctx, "charge", () => "paid", { undo: "refund" });
     const tax = await provider(ctx, "tax", () => readFileSync("rate", "utf8"));

@@ -15,9 +15,9 @@ export default {
   name: "parent",
   async run(ctx: HandlerContext, { jobs, first, inSteps }: Payload) {
     const ids: string[] = [];
-    for (const job of jobs) {
+    for (const [key, job] of jobs.entries()) {
       const submit = () => ctx.submit(...job);
-      ids.push(await (inSteps ? ctx.step("submit", submit) : submit()));
+      ids.push(await (inSteps ? ctx.step("submit", submit, { key }) : submit()));
     }
     if (ctx.lastCheckpoint !== null || first === undefined) return ids;
     await ctx.checkpoint(ids);

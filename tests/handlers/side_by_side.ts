@@ -3,7 +3,6 @@ import type { JobDefinition } from "../../mod.ts";
 
 const sideBySide: JobDefinition = {
   name: "side-by-side",
-  strict: true,
   retry: { attempts: 2, base: 1 },
   async run(ctx) {
     await ctx.status({ tenant: ctx.concurrencyKey });

@@ -10,11 +10,11 @@ export default {
   async run(ctx: HandlerContext, payload: { readonly hang?: boolean } | null) {
     const note = (what: string) =>
       Deno.writeTextFileSync("ledger", `${what} ${ctx.jobId}\n`, { append: true });
-    const resumed = ctx.lastCheckpoint;
     const charge = await ctx.step("charge", () => {
       note("charge");
       return { charge: crypto.randomUUID() };
     });
+    const resumed = ctx.lastCheckpoint;
     if (resumed === null) {
       await ctx.checkpoint({ charged: charge.charge });
       note("checkpoint");
@@ -24,7 +24,7 @@ export default {
     const mail = await ctx.step("mail", () => {
       note("mail");
       return "sent";
-    });
+    }, { key: "receipt" });
     return { charge, mail, resumed };
   },
 };

@@ -50,7 +50,7 @@ Deno.test("the example agent and its provider", async (test) => {
   for (const [title, [respond, expected]] of Object.entries(CASES)) {
     await test.step(title, async () => {
       first = respond();
-      const { client } = createTestNode({ handlers: [chat], strict: true, patienceMs: 120_000 });
+      const { client } = createTestNode({ handlers: [chat], patienceMs: 120_000 });
       const handle = await client.submit(chat, { question: "Why?" });
       const job = await handle.ended();
       const seconds = Math.round((Date.parse(job.finishedAt!) - Date.parse(job.createdAt)) / 1_000);

@@ -77,7 +77,7 @@ nodeSuite("what can be made of a job", { handlers: ["ledger", "stepwise"] }, {
     const { body } = await client.request<{ steps: { name: string; result: unknown }[] }>(
       "/job/steps/steps",
     );
-    assert.deepEqual(body.steps.map(({ name }) => name), ["charge", "mail"]);
+    assert.deepEqual(body.steps.map(({ name }) => name), ["charge", "mail [key receipt]"]);
     assert.deepEqual(body.steps[0]?.result, charge(second));
   },
 

@@ -15,7 +15,7 @@ const handler = (name: string, isolation: string) =>
       ctx.progress(50);
       await new Promise((stop) => ctx.signal.addEventListener("abort", stop));
       return "half";
-    });
+    }, { key: 1 });
   } };`;
 
 const DROPPED = /has emitted, and returned after it was told to stop.*dropLateResults drops it/;

@@ -23,7 +23,7 @@ const ENCODER = new TextEncoder();
 const WORKFLOW = `export default { name: "NAME", async run(ctx) {
   let chars = 0;
   for (let at = 0; at < ${SIZE.steps}; at++) {
-    chars += (await ctx.step("load", () => "x".repeat(${STEP_CHARS}))).length;
+    chars += (await ctx.step("load", () => "x".repeat(${STEP_CHARS}), { key: at })).length;
   }
   await ctx.waitFor("go");
   return chars;

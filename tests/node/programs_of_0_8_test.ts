@@ -11,7 +11,7 @@ const INVOICE = { invoice: "i-7", cents: 4200 };
 /** Its job waits for a signal, so that a trial replay can see it. */
 class Dunning {
   async run(ctx: HandlerContext, payload: unknown): Promise<unknown> {
-    for (const _ of [1, 2]) await ctx.step("remind", () => null);
+    for (const key of [1, 2]) await ctx.step("remind", () => null, { key });
     await ctx.waitFor("paid", { key: JSON.stringify(payload).replace(/\W/g, "_") });
     return payload;
   }

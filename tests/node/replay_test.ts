@@ -21,7 +21,6 @@ const keys = Object.entries({
 
 const order = defineJob({
   name: "order",
-  strict: true,
   async run(ctx) {
     const sent: unknown[] = [await ctx.submit("noop", null)];
     for await (const { jobId } of await ctx.callEach("noop", [1])) sent.push(jobId);
@@ -33,7 +32,6 @@ const order = defineJob({
 /** The same, with a change for some jobs. */
 const NEW_CODE = `export default {
   name: "order",
-  strict: true,
   async run(ctx) {
     if (ctx.jobId === "reads") Deno.readTextFileSync("cluster.json");
     const sent = [await ctx.submit("noop", null)];

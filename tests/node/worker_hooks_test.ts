@@ -122,7 +122,6 @@ nodeSuite("the hooks of the worker library", {}, {
   "a held job isn't logged as a failed attempt": async (context) => {
     const twice = defineJob({
       name: "twice",
-      strict: true,
       async run(ctx) {
         await ctx.step("pay", () => 1);
         await ctx.step("pay", () => 2);

@@ -203,7 +203,8 @@ nodeSuite("the worker library", {}, {
         const child = await ctx.step("charge", () => (charges++, ctx.submit("echo", "receipt")));
         ctx.log("attempt", ctx.attempt);
         await ctx.progress(50);
-        if (ctx.attempt === 2) return [ctx.lastCheckpoint, child, await ctx.submit("echo", "mail")];
+        const mail = await ctx.submit("echo", "mail");
+        if (ctx.attempt === 2) return [ctx.lastCheckpoint, child, mail];
         await ctx.checkpoint({ row: 3 });
         throw new Error("once");
       },

@@ -99,7 +99,7 @@ export async function signalThroughKill(site: Site, count: number): Promise<void
   const { urls } = site;
   const receipts = new Receipts();
   const retry = { attempts: 20, backoff: "fixed", base: 50 } as const;
-  const handlers = [{ name: "thing", strict: true, retry, run: receipts.run.bind(receipts) }];
+  const handlers = [{ name: "thing", retry, run: receipts.run.bind(receipts) }];
   const worker = site.createWorker({ url: urls, handlers, concurrency: KEYS });
   // Each begins at another node, so one of them has to move.
   const clients = urls.map((_, at) =>

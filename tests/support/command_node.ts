@@ -13,7 +13,7 @@ import type { Run } from "./workflow_node.ts";
 export function commandNode(
   runs: Record<string, Run | Omit<JobDefinition<never>, "name">>,
   config: Record<string, unknown> = {},
-  parts: Partial<Pick<TestParts, "log" | "store" | "startMs" | "strict" | "holdsJobs">> = {},
+  parts: Partial<Pick<TestParts, "log" | "store" | "startMs" | "holdsJobs">> = {},
 ) {
   const handlers = Object.entries(runs).map(([name, run]): JobDefinition<never> =>
     typeof run === "function" ? { name, run } : { name, ...run }

@@ -26,7 +26,7 @@ type Job = Pick<JobHandle, "id" | "retry">;
 
 /** The node has the handlers of `runsOf`, and `undo`, which records its payload. */
 export function rerunNode(
-  { strict = true, config = {} }: { strict?: boolean; config?: Record<string, unknown> },
+  { config = {} }: { config?: Record<string, unknown> },
   runsOf: (tools: Tools) => Record<string, Run>,
 ) {
   const done: string[] = [];
@@ -45,7 +45,7 @@ export function rerunNode(
   });
   const undo: Run = (_, payload) => void done.push(`undo ${payload}`);
   const handlers = Object.entries({ undo, ...runs })
-    .map(([name, run]): JobDefinition<never> => ({ name, run, strict }));
+    .map(([name, run]): JobDefinition<never> => ({ name, run }));
   const startMs = Date.parse("2027-01-10T12:00:00Z");
   const world = makeWorld({ handlers, config, startMs, holdsJobs: true });
   // The handlers wait for nothing but virtual time, which passes once they have had this long.

@@ -6,7 +6,7 @@ import pMap from "p-map";
 import type { HandlerContext } from "../../mod.ts";
 import { effects, fatal, start } from "../support/workflow_node.ts";
 
-const PATIENT = { strict: true, patienceMs: 20_000 };
+const PATIENT = { patienceMs: 20_000 };
 const ITEMS = ["a", "b", "c", "d", "e", "f"];
 const hang = () => new Promise(() => {});
 
@@ -165,9 +165,7 @@ Deno.test("a step that hangs delays a failure only as long as it may be wanted",
     [600, (ctx, slow) => Promise.all([slow, failing(ctx)])],
   ];
   for (const [seconds, other] of cases) {
-    const { job, log } = await start({ main: (ctx) => other(ctx, ctx.step("slow", hang)) }, {
-      strict: true,
-    });
+    const { job, log } = await start({ main: (ctx) => other(ctx, ctx.step("slow", hang)) }, {});
     const { startedAt, finishedAt } = await job.ended();
     const tookMs = Date.parse(finishedAt!) - Date.parse(startedAt!);
     assert.ok(tookMs >= seconds * 1_000 && tookMs < (seconds + 4) * 1_000, `${tookMs} ms`);
@@ -180,7 +178,7 @@ Deno.test("a step that hangs doesn't turn a final error into a timeout, which is
   const { node } = await start({
     main: () => {},
     order: (ctx) => Promise.all([ctx.step("poll", hang), ctx.step("pay", pay)]),
-  }, { strict: true });
+  });
   const job = await node.client.submit("order", null, { timeout: "100s" });
   const { state, error, attempts } = await job.ended();
   assert.deepEqual([state, error?.name, attempts?.length], ["failed", "Declined", 1]);
@@ -196,7 +194,7 @@ Deno.test("a step that returns after its own timeout is undone", async () => {
         return effect("book")();
       }, { timeout: "300ms", undo: "cancel", retry: { attempts: 1 } }),
     cancel: effect("cancel"),
-  }, { strict: true });
+  });
   await assert.rejects(job.result(), /StepTimeoutError/);
   await node.pass("1s");
   assert.deepEqual(done, ["book", "cancel"]);
@@ -213,13 +211,13 @@ for (const isLate of [true, false]) {
           if (!isLate) signal.throwIfAborted();
         }, { timeout: "300ms" }).catch(turns);
       },
-    }, { strict: true });
+    });
     await job.result();
     assert.equal((await log()).includes('step "pay" came after its timeout'), isLate);
   });
 }
 
-Deno.test("a strict handler that goes back to release earlier items is only retried by hand", async () => {
+Deno.test("a handler that goes back to release earlier items is only retried by hand", async () => {
   const { done, effect } = effects();
   const { job } = await start({
     main: async (ctx) => {

@@ -11,7 +11,6 @@ Deno.test("a workflow submits, calls and waits by definitions", async () => {
   const approval = defineSignal<{ at: Date }>("approval");
   const parent = defineJob({
     name: "parent",
-    strict: true,
     async run(ctx) {
       const results = [await ctx.call(double, 1)];
       for await (const child of await ctx.callEach(double, [2, 3])) {
@@ -38,7 +37,7 @@ Deno.test("a workflow submits, calls and waits by definitions", async () => {
 
 Deno.test("each form of undo takes a definition", async () => {
   const undone: number[] = [];
-  const undo = defineJob({ name: "undo", strict: true, run: (_ctx, n: number) => undone.push(n) });
+  const undo = defineJob({ name: "undo", run: (_ctx, n: number) => undone.push(n) });
   const trip = defineJob({
     name: "trip",
     retry: { attempts: 1 },

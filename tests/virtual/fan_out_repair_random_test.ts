@@ -156,7 +156,6 @@ class Trial {
     });
     const main = defineJob({
       name: "main",
-      strict: this.random.chance(0.5),
       run: async (ctx) => {
         const items = await ctx.step("split", () => (this.#splits++, this.#items));
         const batch = await ctx.callEach(embed, items.map((item) => ({ item, text })), {

@@ -50,7 +50,6 @@ async function badDeploy(count: number) {
     replayInline(new Trial(source, { timeout: "5m" }), {
       definitions: handlers,
       middleware: [],
-      strict: false,
     });
   const beforehand = await replay();
   const orders = (await jobs("order")).map(({ id }) => client.job(id));

@@ -7,11 +7,13 @@ import { request, signalShop } from "../support/signal_shop.ts";
 type Note = (body: unknown) => Promise<unknown>;
 
 /** A shop whose cart notes in steps what it gets. */
-function shopOf(run: (ctx: HandlerContext, note: Note) => Promise<unknown>, strict = false) {
+function shopOf(run: (ctx: HandlerContext, note: Note) => Promise<unknown>) {
   const got: unknown[] = [];
-  const cart = (ctx: HandlerContext) =>
-    run(ctx, (body) => ctx.step("note", () => void got.push(body)));
-  return { got, ...signalShop({ cart }, {}, { strict }) };
+  const cart = (ctx: HandlerContext) => {
+    let notes = 0;
+    return run(ctx, (body) => ctx.step(`note ${++notes}`, () => void got.push(body)));
+  };
+  return { got, ...signalShop({ cart }) };
 }
 
 const takeOne = async (ctx: HandlerContext, note: Note) => await note(await ctx.waitFor("add"));
@@ -111,19 +113,17 @@ for (const [how, wait] of Object.entries(WAITS)) {
   });
 }
 
-for (const strict of [true, false]) {
-  Deno.test(`signals that nobody awaited go to the successor in their order, with strict: ${strict}`, async () => {
-    const { got, ask, pass } = shopOf(async (ctx, note) => {
-      await takeOne(ctx, note);
-      const ahead = ["a", "b"].map((name) => ctx.waitFor("add", { name }));
-      await ctx.sleep("10s");
-      return ahead.length;
-    }, strict);
-    await ask("POST /jobs", numbers(5).map((body) => request(body)));
-    await pass("5m");
-    assert.deepEqual(got, numbers(5));
+Deno.test("signals that nobody awaited go to the successor in their order", async () => {
+  const { got, ask, pass } = shopOf(async (ctx, note) => {
+    await takeOne(ctx, note);
+    const ahead = ["a", "b"].map((name) => ctx.waitFor("add", { name }));
+    await ctx.sleep("10s");
+    return ahead.length;
   });
-}
+  await ask("POST /jobs", numbers(5).map((body) => request(body)));
+  await pass("5m");
+  assert.deepEqual(got, numbers(5));
+});
 
 for (const continues of [true, false]) {
   Deno.test(`a job that ${continues ? "continues" : "completes"} says that a signal which nobody awaited may be overtaken`, async () => {

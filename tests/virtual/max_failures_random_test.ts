@@ -164,7 +164,6 @@ class Trial {
     });
     const main = defineJob({
       name: "main",
-      strict: this.random.chance(0.5),
       run: async (ctx) => {
         const batch = await ctx.callEach(embed, this.#items.map((item) => ({ item, text })), {
           queue: "items",

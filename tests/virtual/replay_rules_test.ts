@@ -5,12 +5,10 @@ import type { HandlerContext } from "../../mod.ts";
 import { createTestNode } from "../../testing.ts";
 import { effects, type Run, start } from "../support/workflow_node.ts";
 
-const STRICT = { strict: true };
-
 /** A job whose code can be replaced. */
-async function deployed(first: Run, options = STRICT) {
+async function deployed(first: Run) {
   let code = first;
-  const started = await start({ main: (ctx, payload) => code(ctx, payload) }, options);
+  const started = await start({ main: (ctx, payload) => code(ctx, payload) });
   return { ...started, deploy: (next: Run) => void (code = next) };
 }
 
@@ -24,7 +22,7 @@ async function besideBusyStep(
     main: (ctx) =>
       Promise.all([branch(ctx, limit), ctx.sleep("10s").then(() => ctx.step("new", () => {}))]),
     busy: (ctx) => limit(() => ctx.step("busy", () => released)),
-  }, STRICT);
+  });
   await started.node.client.submit("busy", null);
   return { ...started, release };
 }
@@ -65,33 +63,31 @@ Deno.test("unchanged code that awaits a digest in a branch is not held", async (
           .then(() => ctx.step("send", () => "sent")),
       ]);
     },
-  }, { ...STRICT, patienceMs: 20_000 });
+  }, { patienceMs: 20_000 });
   assert.deepEqual(await job.result(), ["stored", "sent"]);
 });
 
 Deno.test("a guarded step that has only failed survives deploy, rollback and deploy", async () => {
-  for (const strict of [true, false]) {
-    for (const options of [{}, { retry: { attempts: 1 } }]) {
-      const { done, effect } = effects();
-      const old = async (ctx: HandlerContext) => {
-        await ctx.step("charge", effect("old"));
-        await ctx.waitFor("go");
-      };
-      const guarded = async (ctx: HandlerContext) => {
-        if (!ctx.patched("psp")) return await old(ctx);
-        await ctx.step("charge v2", effect("new", 9), options);
-        await ctx.waitFor("go");
-      };
-      const { job, node, deploy } = await deployed(guarded, { strict });
-      await job.ended();
-      deploy(old);
-      await job.retry();
-      await node.pass("1s");
-      deploy(guarded);
-      await job.signal("go");
-      await job.result();
-      assert.deepEqual(done.filter((one) => one !== "new failed"), ["old"]);
-    }
+  for (const options of [{}, { retry: { attempts: 1 } }]) {
+    const { done, effect } = effects();
+    const old = async (ctx: HandlerContext) => {
+      await ctx.step("charge", effect("old"));
+      await ctx.waitFor("go");
+    };
+    const guarded = async (ctx: HandlerContext) => {
+      if (!ctx.patched("psp")) return await old(ctx);
+      await ctx.step("charge v2", effect("new", 9), options);
+      await ctx.waitFor("go");
+    };
+    const { job, node, deploy } = await deployed(guarded);
+    await job.ended();
+    deploy(old);
+    await job.retry();
+    await node.pass("1s");
+    deploy(guarded);
+    await job.signal("go");
+    await job.result();
+    assert.deepEqual(done.filter((one) => one !== "new failed"), ["old"]);
   }
 });
 
@@ -114,7 +110,7 @@ Deno.test("patched is false for a job with progress in the next step, and true a
         await ctx.sleep("1m");
         return [before, ctx.patched("after")];
       },
-    }, STRICT);
+    });
     assert.deepEqual(await job.result(), [false, true], title);
   }
 });
@@ -130,7 +126,7 @@ Deno.test("patched is true for a job that has only run the new code, although it
       }
       return answers;
     },
-  }, STRICT);
+  });
   assert.deepEqual(await job.result(), [true, true]);
 
   const resumed = await start({
@@ -152,7 +148,7 @@ Deno.test("the log says that a step which replaces a failed one has another idem
         ctx.attempt > 1 && (!isGuarded || ctx.patched("psp"))
           ? ctx.step("charge v2", () => "paid")
           : ctx.step("charge", effects().effect("charge", 1)),
-    }, STRICT);
+    });
     assert.equal(await job.result(), "paid");
     assert.match(await log(), /^the step "charge" had begun .* idempotency key has changed.*$/);
   }
@@ -167,7 +163,7 @@ Deno.test("calls of one name get the results of their own payloads", async () =>
         return Object.fromEntries(await Promise.all(numbers.reverse().map(call)));
       },
       double: (_ctx, n: number) => 2 * n,
-    }, STRICT);
+    });
     assert.deepEqual([await job.result(), await log()], [{ 1: 2, 2: 4, 3: 6 }, ""]);
   }
 });
@@ -180,7 +176,7 @@ Deno.test("a named call's payload may change, with a warning if the name has sev
         Promise.all(
           Array.from({ length: count }, () => ctx.call("echo", nonce++, { name: "ask" })),
         ),
-    }, STRICT);
+    });
     assert.deepEqual(await job.result(), [0, 1].slice(0, count));
     assert.equal(
       /"ask" got the result of a call with another payload/.test(await log()),
@@ -201,7 +197,7 @@ Deno.test("the log tells of a signal that the loser of a race has taken", async 
         }
         return "too late";
       },
-    }, STRICT);
+    });
     await node.pass("3630s");
     await job.signal("approval", true);
     assert.equal(await job.result(), isDirect ? "approved" : "too late");
@@ -219,7 +215,7 @@ Deno.test("the log says once that a waiting job's submissions don't exist yet", 
       await ctx.sleep("1m");
       await ctx.sleep("1m");
     },
-  }, STRICT);
+  });
   await job.result();
   assert.match(await log(), /^the job waits, but "noop" from ctx.submit is only created .*$/);
 });
@@ -229,7 +225,6 @@ Deno.test("neither a replay nor a retry sets a status back", async () => {
   const node = createTestNode({
     handlers: [{
       name: "order",
-      strict: true,
       async run(ctx) {
         await ctx.status({ tenant: ctx.concurrencyKey });
         await ctx.step("pay", () => {});

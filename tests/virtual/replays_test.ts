@@ -319,7 +319,7 @@ Deno.test("after a failed child is retried, no sleep takes the place of the one 
       }
     },
     sign: effect("sign", 1),
-  }, { strict: true });
+  });
   await node.pass("2m");
   await job.retry();
   await node.pass("1h");

@@ -7,9 +7,9 @@ import { fatal } from "../support/workflow_node.ts";
 const UNDO = { undo: "undo" };
 
 /** A charge, a tax, an invoice, an approval and a parcel. */
-function shop({ strict = true } = {}) {
+function shop() {
   const terms = { rate: 5, ships: true };
-  const node = rerunNode({ strict }, ({ step }) => ({
+  const node = rerunNode({}, ({ step }) => ({
     async main(ctx) {
       await step(ctx, "charge", UNDO);
       const tax = await step(ctx, "tax", { work: () => terms.rate });
@@ -22,37 +22,34 @@ function shop({ strict = true } = {}) {
   return { ...node, terms };
 }
 
-for (const strict of [true, false]) {
-  const kind = strict ? "strict" : "plain";
-  Deno.test(`a completed ${kind} job keeps its earlier steps and its approval`, async () => {
-    const { start, terms, done, keys, pass, rerun } = shop({ strict });
-    const job = await start();
-    await job.signal("approval", "ann");
-    assert.deepEqual(await job.result(), { tax: 5, approval: "ann" });
-    terms.rate = 19;
-    assert.deepEqual(await rerun(job, "tax"), ["tax", "invoice", "ship"]);
-    assert.deepEqual(await job.result(), { tax: 19, approval: "ann" });
-    await pass("1h");
-    assert.deepEqual(done, ["charge", "tax", "invoice", "ship", "tax", "invoice", "ship"]);
-    assert.deepEqual(keys.ofJob(), [job.id]);
-    assert.deepEqual(["tax", "invoice", "ship"].map(keys.count), [2, 2, 2]);
-    const { entries, rerun: last, signals } = await job.timeline();
-    assert.deepEqual(entries.map(({ name }) => name), done.slice(0, 3).concat("approval", "ship"));
-    assert.deepEqual([last?.step, signals], ["tax", []]);
-    assert.match(JSON.stringify(await job.logs()), /is rerun from the step \\"tax\\"/);
-  });
+Deno.test(`a completed ${kind} job keeps its earlier steps and its approval`, async () => {
+  const { start, terms, done, keys, pass, rerun } = shop();
+  const job = await start();
+  await job.signal("approval", "ann");
+  assert.deepEqual(await job.result(), { tax: 5, approval: "ann" });
+  terms.rate = 19;
+  assert.deepEqual(await rerun(job, "tax"), ["tax", "invoice", "ship"]);
+  assert.deepEqual(await job.result(), { tax: 19, approval: "ann" });
+  await pass("1h");
+  assert.deepEqual(done, ["charge", "tax", "invoice", "ship", "tax", "invoice", "ship"]);
+  assert.deepEqual(keys.ofJob(), [job.id]);
+  assert.deepEqual(["tax", "invoice", "ship"].map(keys.count), [2, 2, 2]);
+  const { entries, rerun: last, signals } = await job.timeline();
+  assert.deepEqual(entries.map(({ name }) => name), done.slice(0, 3).concat("approval", "ship"));
+  assert.deepEqual([last?.step, signals], ["tax", []]);
+  assert.match(JSON.stringify(await job.logs()), /is rerun from the step \\"tax\\"/);
+});
 
-  Deno.test(`a waiting ${kind} job goes back, twice, and waits again`, async () => {
-    const { start, terms, keys, rerun } = shop({ strict });
-    const job = await start();
-    assert.deepEqual(await rerun(job, "invoice"), ["invoice"]);
-    terms.rate = 19;
-    assert.deepEqual(await rerun(job, "tax"), ["tax", "invoice"]);
-    assert.deepEqual(["charge", "tax", "invoice"].map(keys.count), [1, 2, 3]);
-    await job.signal("approval", "bob");
-    assert.deepEqual(await job.result(), { tax: 19, approval: "bob" });
-  });
-}
+Deno.test(`a waiting ${kind} job goes back, twice, and waits again`, async () => {
+  const { start, terms, keys, rerun } = shop();
+  const job = await start();
+  assert.deepEqual(await rerun(job, "invoice"), ["invoice"]);
+  terms.rate = 19;
+  assert.deepEqual(await rerun(job, "tax"), ["tax", "invoice"]);
+  assert.deepEqual(["charge", "tax", "invoice"].map(keys.count), [1, 2, 3]);
+  await job.signal("approval", "bob");
+  assert.deepEqual(await job.result(), { tax: 19, approval: "bob" });
+});
 
 Deno.test("a rerun from the first step keeps the job's key, and one from the start doesn't", async () => {
   const { start, keys, rerun, pass } = shop();
@@ -128,7 +125,7 @@ Deno.test("a held job is rerun with the new code", async () => {
 
 Deno.test("signals come again in their order, each to the wait of its key, and before their time-outs", async () => {
   const timeout = new Date("2030-01-01T00:00:00Z");
-  const { start, rerun, pass } = rerunNode({ strict: false }, ({ step }) => ({
+  const { start, rerun, pass } = rerunNode({}, ({ step }) => ({
     async main(ctx) {
       const early = await ctx.waitFor("note");
       await step(ctx, "tax");
@@ -228,7 +225,7 @@ Deno.test("a flow that is still waiting gets the result of a rerun", async () =>
 });
 
 Deno.test("a name means all its keys and turns, unless one is given", async () => {
-  const { start, rerun, effects } = rerunNode({ strict: false }, ({ step }) => ({
+  const { start, rerun, effects } = rerunNode({}, ({ step }) => ({
     async main(ctx) {
       for (const key of ["a", "b", "c"]) await step(ctx, "send", { key });
       for (let turn = 1; turn <= 3; turn++) await step(ctx, "poll");
@@ -289,7 +286,7 @@ Deno.test("a step that has resumed begins without its cursor and its inner steps
 Deno.test("a rerun clears the checkpoint and the status, and answers later patches anew", async () => {
   const code = { isPatched: false };
   const seen: unknown[] = [];
-  const { start, rerun, effects } = rerunNode({ strict: false }, ({ step }) => ({
+  const { start, rerun, effects } = rerunNode({}, ({ step }) => ({
     async main(ctx) {
       seen.push(ctx.lastCheckpoint);
       await step(ctx, code.isPatched && ctx.patched("early") ? "charge v2" : "charge");

@@ -37,38 +37,34 @@ const ROUNDS: Record<string, Round> = {
 
 for (const [title, round] of Object.entries(ROUNDS)) {
   Deno.test(`a checkpoint loop with keys that ${title} sends each item once`, async () => {
-    for (const strict of [false, true]) {
-      const { done, effect } = effects();
-      const { job } = await start({
-        main: async (ctx) => {
-          for (const key of ITEMS.slice(Number(ctx.lastCheckpoint))) {
-            await round(ctx, key, effect(`${key}`, Number(key === 2)));
-          }
-        },
-      }, { strict });
-      await job.result();
-      assert.deepEqual(done, ["0", "1", "2 failed", "2", "3", "4"]);
-    }
+    const { done, effect } = effects();
+    const { job } = await start({
+      main: async (ctx) => {
+        for (const key of ITEMS.slice(Number(ctx.lastCheckpoint))) {
+          await round(ctx, key, effect(`${key}`, Number(key === 2)));
+        }
+      },
+    });
+    await job.result();
+    assert.deepEqual(done, ["0", "1", "2 failed", "2", "3", "4"]);
   });
 }
 
 Deno.test("items whose order changes keep their results and their caught errors", async () => {
-  for (const strict of [false, true]) {
-    const { done, effect } = effects();
-    const items = ["a", "b", "c"];
-    const { job } = await start({
-      main: async (ctx) => {
-        for (const key of items.reverse()) {
-          const paid = await ctx.step("pay", effect(key, Number(key === "c")), { key })
-            .catch(() => ctx.step("remind", effect(`remind ${key}`), { key }));
-          assert.ok(paid.endsWith(key));
-          await ctx.sleep("1m", { key });
-        }
-      },
-    }, { strict });
-    await job.result();
-    assert.deepEqual(done.sort(), ["a", "b", "c failed", "remind c"]);
-  }
+  const { done, effect } = effects();
+  const items = ["a", "b", "c"];
+  const { job } = await start({
+    main: async (ctx) => {
+      for (const key of items.reverse()) {
+        const paid = await ctx.step("pay", effect(key, Number(key === "c")), { key })
+          .catch(() => ctx.step("remind", effect(`remind ${key}`), { key }));
+        assert.ok(paid.endsWith(key));
+        await ctx.sleep("1m", { key });
+      }
+    },
+  });
+  await job.result();
+  assert.deepEqual(done.sort(), ["a", "b", "c failed", "remind c"]);
 });
 
 Deno.test("parallel steps may share a name if they have keys, and each has its idempotency key", async () => {
@@ -103,7 +99,7 @@ Deno.test("a cursor lasts over tries and attempts, and its inner steps' jobs are
             await step.saveCursor(key + 1);
           }
         }, { retry }),
-    }, { strict: true });
+    });
     await job.result();
     assert.deepEqual(done, ["0", "1", "2", "3 failed", "3", "4"]);
     assert.equal((await job.get()).submitted?.length, ITEMS.length);
@@ -237,7 +233,7 @@ Deno.test("a retry runs the child again that has failed the job, also after call
       for (const key of items) await ctx.call("pay", key, { key, retry: { attempts: 1 } });
     },
     pay: (_, who) => (items = ["bob", "ann"], effect(who, Number(who === "ann"))()),
-  }, { strict: true });
+  });
   await assert.rejects(job.result(), /ann is down/);
   await job.retry();
   await job.result();

@@ -1,13 +1,14 @@
 /**
- * Strict handlers, and replays that take another way. A test node fails the jobs that a real one holds.
+ * The rules of replays, and replays that take another way. A test node fails the jobs that a real one holds.
  * @module
  */
 import assert from "node:assert/strict";
+import { setImmediate as nextTurn } from "node:timers";
 import { setImmediate } from "node:timers/promises";
 import type { HandlerContext } from "../../mod.ts";
+import { createWorker } from "../../sdk/typescript/worker.ts";
+import { createTestNode } from "../../testing.ts";
 import { effects, fatal, start } from "../support/workflow_node.ts";
-
-const STRICT = { strict: true };
 
 Deno.test("a catch that decides by what a copy lacks runs only one branch", async () => {
   const declined = () => Promise.reject(Object.assign(new Error("no"), { data: { code: 51 } }));
@@ -46,7 +47,7 @@ Deno.test("a branch that does I/O outside of steps gets time to come to the step
   assert.deepEqual(done, ["pay failed", "remind", "ship failed", "ship"]);
 });
 
-Deno.test("a strict retry waits for a parallel branch to catch up", async () => {
+Deno.test("a retry waits for a parallel branch to catch up", async () => {
   const { done, effect } = effects();
   const { job } = await start({
     main: (ctx) => {
@@ -59,12 +60,12 @@ Deno.test("a strict retry waits for a parallel branch to catch up", async () => 
       const other = branch();
       return ctx.step("slow", () => other.then(effect("slow", 1)));
     },
-  }, STRICT);
+  });
   await job.result();
   assert.deepEqual(done, ["a", "b", "slow failed", "slow"]);
 });
 
-Deno.test("a strict handler's checkpoint is stored, and never reset", async () => {
+Deno.test("a checkpoint is stored, and never reset", async () => {
   let charges = 0;
   const { job } = await start({
     main: async (ctx) => {
@@ -75,12 +76,12 @@ Deno.test("a strict handler's checkpoint is stored, and never reset", async () =
       if (ctx.attempt === 1) throw new Error("once");
       await ctx.sleep("1s", { key: 2 });
     },
-  }, STRICT);
+  });
   await job.result();
   assert.equal(charges, 1);
 });
 
-Deno.test("a function that loses a strict handler's race keeps its signal, and a wait takes none", async () => {
+Deno.test("a function that loses a race keeps its signal, and a wait takes none", async () => {
   for (const isDirect of [false, true]) {
     const { job, node } = await start({
       main: async (ctx) => {
@@ -92,14 +93,14 @@ Deno.test("a function that loses a strict handler's race keeps its signal, and a
         await Promise.race([collect("second"), ctx.sleep("2s")]);
         return votes;
       },
-    }, STRICT);
+    });
     await node.pass("10s");
     await job.signal("vote");
     assert.deepEqual(await job.result(), [isDirect ? "second" : "first"]);
   }
 });
 
-Deno.test("a strict handler that has reacted to an error and throws it on is only retried by hand", async () => {
+Deno.test("a handler that has reacted to an error and throws it on is only retried by hand", async () => {
   const { done, effect } = effects();
   const { job, log } = await start({
     main: async (ctx) => {
@@ -110,7 +111,7 @@ Deno.test("a strict handler that has reacted to an error and throws it on is onl
       await ctx.sleep("1m");
       await ctx.step("ship", effect("ship"));
     },
-  }, STRICT);
+  });
   await assert.rejects(job.result(), /not retried/);
   assert.match(await log(), /Give the step the option retry/);
   await job.retry();
@@ -128,23 +129,23 @@ Deno.test("ctx.patched lets old and new jobs each go their own way", async () =>
     await ctx.sleep("1d");
     return [way, mails];
   };
-  const { job: old, node } = await start({ main }, STRICT);
+  const { job: old, node } = await start({ main });
   isDeployed = true;
   const recent = await node.client.submit("main", null);
   assert.deepEqual([await old.result(), await recent.result()], [["trust", true], ["check", true]]);
 });
 
-Deno.test("what a strict replay throws before a stored step is the cause of a mismatch", async () => {
+Deno.test("what a replay throws before a stored step is the cause of a mismatch", async () => {
   let isDeployed = false;
   const { job } = await start({
     main: (ctx) => isDeployed ? Promise.reject(fatal("typo")) : ctx.sleep("1d"),
-  }, STRICT);
+  });
   isDeployed = true;
   await assert.rejects(job.result(), /ReplayMismatchError.* the sleep "sleep"/);
   assert.match(JSON.stringify((await job.get()).error), /"cause":.*typo/);
 });
 
-Deno.test("the application's promises are its own again when they have settled, or the attempt ends", async () => {
+Deno.test("the application's promises stay native beside steps and waits", async () => {
   const [config, shutdown] = [Promise.resolve(1), new Promise(() => {})];
   const isNative = (promise: object) => Object.getPrototypeOf(promise) === Promise.prototype;
   const { job } = await start({
@@ -154,11 +155,10 @@ Deno.test("the application's promises are its own again when they have settled, 
       return [config, shutdown].map(isNative);
     },
   });
-  assert.deepEqual(await job.result(), [true, false]);
-  assert.ok([shutdown, Promise.all([config, shutdown])].every(isNative));
+  assert.deepEqual(await job.result(), [true, true]);
 });
 
-Deno.test("a process with only strict handlers keeps its Promise and Error", async () => {
+Deno.test("a process with handlers keeps its Promise and Error", async () => {
   const program = `
     const globals = () => [Promise.all, Promise.allSettled, Promise.any, Promise.race, Error[Symbol.hasInstance]];
     const before = globals();
@@ -167,12 +167,10 @@ Deno.test("a process with only strict handlers keeps its Promise and Error", asy
       await ctx.step("pay", () => Promise.reject(new RangeError())).catch(() => {});
       await Promise.race([ctx.sleep("1m"), ctx.waitFor("go")]);
     };
-    for (const strict of [true, false]) {
-      await (await start({ main }, { strict })).job.result();
-      console.log(String(globals().filter((one, at) => one !== before[at]).length));
-    }`;
+    await (await start({ main })).job.result();
+    console.log(String(globals().filter((one, at) => one !== before[at]).length));`;
   const { stdout } = await new Deno.Command(Deno.execPath(), { args: ["eval", program] }).output();
-  assert.equal(new TextDecoder().decode(stdout), "0\n5\n");
+  assert.equal(new TextDecoder().decode(stdout), "0\n");
 });
 
 Deno.test("a step whose fallback is running when another branch fails is not run again", async () => {
@@ -186,7 +184,7 @@ Deno.test("a step whose fallback is running when another branch fails is not run
         ctx.step("book", effect("book", 1)).catch(() => ctx.step("fallback", fallback)),
       ]);
     },
-  }, STRICT);
+  });
   await job.result();
   assert.deepEqual(done, ["book failed", "print failed", "print"]);
 });
@@ -201,8 +199,61 @@ Deno.test("a retry runs an item again whose error is thrown on before another it
           .finally(() => ctx.sleep("1m", { key }));
       }
     },
-  }, STRICT);
+  });
   await assert.rejects(job.result(), /bob is down/);
   await job.retry();
   await job.result();
+});
+
+Deno.test("reading a field that the copy of an error lacks is warned of", async () => {
+  const declined = Object.assign(new Error("no"), {
+    reasons: ["limit"],
+    response: { status: 402, data: { code: "declined" } },
+  });
+  const cases: [(error: typeof declined) => unknown, RegExp][] = [
+    [(error) => error.response.data?.code, /^ReplayWarning: .* read `response.data` of .* "pay"/],
+    [(error) => error.reasons?.length, /^ReplayWarning: .* read `reasons` of .* "pay"/],
+    [(error) => [error instanceof Error, error.response.status, JSON.stringify(error)], /^$/],
+  ];
+  for (const [decide, logged] of cases) {
+    const { job, log } = await start({
+      main: async (ctx) => {
+        await ctx.step("pay", () => Promise.reject(declined)).catch(decide);
+        await ctx.sleep("1h");
+      },
+    });
+    await job.result();
+    assert.match(await log(), logged);
+  }
+});
+
+Deno.test("a wait that is left in a library's race is refused", async () => {
+  const { job } = await start({
+    main: async (ctx) => {
+      await new Promise((settle, fail) => {
+        // Like Bluebird, it goes on in the next turn of the event loop.
+        const resolve = (value: unknown) => nextTurn(settle, value);
+        const reject = (error: unknown) => fail(error);
+        for (const one of [ctx.waitFor("go"), ctx.sleep("1m")]) one.then(resolve, reject);
+      });
+      await ctx.waitFor("go", { timeout: "1m" });
+    },
+  });
+  await assert.rejects(job.result(), /use the native Promise.race/);
+});
+
+Deno.test("strict: true changes nothing, and false is refused at the start", async () => {
+  const handler = (strict: boolean) => ({ name: "main", strict, run: () => 1 });
+  const url = "http://127.0.0.1:1";
+  const node = createTestNode({ handlers: [handler(true)], strict: true, defaults: "0.10" });
+  assert.equal(await (await node.client.submit("main", null)).result(), 1);
+  createWorker({ url, handlers: [handler(true)], strict: true, defaults: "0.10" });
+  for (
+    const refused of [
+      () => createTestNode({ strict: false }),
+      () => createTestNode({ handlers: [handler(false)] }),
+      () => createWorker({ url, handlers: [handler(true)], strict: false }),
+      () => createWorker({ url, handlers: [handler(false)] }),
+    ]
+  ) assert.throws(refused, /`strict` must be true, or be left out.*docs\/upgrades\.md/);
 });

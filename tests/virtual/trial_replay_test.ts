@@ -19,10 +19,8 @@ function textOf({ replayed, strayed, warned, skipped }: ReplayReport): string {
 }
 
 /** Checks that the trial leaves the job as it is. */
-async function tried(old: Run, run: Run, strict = false): Promise<string> {
-  const { node, job, timeline, log } = await start({ main: old, child: (_, item) => item }, {
-    strict,
-  });
+async function tried(old: Run, run: Run): Promise<string> {
+  const { node, job, timeline, log } = await start({ main: old, child: (_, item) => item });
   const stored = async () => [await job.get(), await timeline(), await log()];
   const before = await stored();
   const report = await node.replay([{ name: "main", run }], PATIENT);
@@ -41,7 +39,7 @@ function program(words: string, effect = () => {}) {
   };
 }
 
-Deno.test("a trial judges edits alike in strict and other handlers, and does no work", async () => {
+Deno.test("a trial judges edits, and does no work", async () => {
   let work = 0;
   const effect = () => void work++;
   const items = {
@@ -77,46 +75,45 @@ Deno.test("a trial judges edits alike in strict and other handlers, and does no 
     ["a:1 ?ok:1", "?ok:1", /^1 strays.*"a \[key 1\]"/],
     ["a:1 ?ok:1", "b:1 ?ok:1", /^1 strays.*"a \[key 1\]"/],
   ];
-  await Promise.all([true, false].flatMap((strict) =>
+  await Promise.all(
     cases.map(async ([old, next, expected]) => {
       const run = typeof next === "string" ? program(next, effect) : next;
-      const text = await tried(program(old), run, strict);
-      assert.match(text, expected, `${old} → ${next}, strict: ${strict}: ${text}`);
-    })
-  ));
+      const text = await tried(program(old), run);
+      assert.match(text, expected, `${old} → ${next}: ${text}`);
+    }),
+  );
   assert.match(await tried(program("a:1 ?ok"), program("a:2 ?ok", effect)), /^0 skipped: its keys/);
   assert.equal(work, 0);
 });
 
 Deno.test("unchanged code fits: submitted ids, outcomes, caught errors, races and a backoff", async () => {
-  for (const strict of [true, false]) {
-    const { done, effect } = effects();
-    const run: Run = async (ctx) => {
-      const sent: unknown[] = [await ctx.submit("child", 1), ctx.patched("new")];
-      await ctx.step("mail", () => ctx.submit("child", 2), { undo: "child" });
-      sent.push(await ctx.submit("child", 3, { unique: { key: "one" } }));
-      for await (const outcome of await ctx.callEach("child", [1, 2])) sent.push(outcome);
-      await ctx.step("ask", effect("ask", 1)).catch(() => {});
-      await Promise.race([ctx.call("child", sent), ctx.waitFor("stop")]);
-      await ctx.step("pay", effect("pay", 1), {
-        key: 1,
-        retry: { attempts: 2, backoff: "fixed", base: "1h" },
-      });
-    };
-    assert.equal(await tried(run, run, strict), "1");
-    assert.deepEqual(done, ["ask failed", "pay failed"]);
-  }
+  const { done, effect } = effects();
+  const run: Run = async (ctx) => {
+    const sent: unknown[] = [await ctx.submit("child", 1), ctx.patched("new")];
+    await ctx.step("mail", () => ctx.submit("child", 2), { undo: "child" });
+    sent.push(await ctx.submit("child", 3, { unique: { key: "one" } }));
+    for await (const outcome of await ctx.callEach("child", [1, 2])) sent.push(outcome);
+    await ctx.step("ask", effect("ask", 1)).catch(() => {});
+    await Promise.race([ctx.call("child", sent), ctx.waitFor("stop")]);
+    await ctx.step("pay", effect("pay", 1), {
+      key: 1,
+      retry: { attempts: 2, backoff: "fixed", base: "1h" },
+    });
+  };
+  assert.equal(await tried(run, run), "1");
+  assert.deepEqual(done, ["ask failed", "pay failed"]);
 });
 
 Deno.test("a trial lists the warnings of a job that fits", async () => {
-  class Declined extends Error {}
+  const declined = Object.assign(new Error("no"), { reasons: ["limit"] });
   const run: Run = async (ctx) => {
-    await ctx.step("pay", () => Promise.reject(new Declined())).catch((error) =>
-      error instanceof Declined
-    );
+    await ctx.step("pay", () => Promise.reject(declined)).catch((error) => error.reasons);
     await ctx.waitFor("ok");
   };
-  assert.match(await tried(run, run), /^1 ReplayWarning: the stored error of the step "pay"/);
+  assert.match(
+    await tried(run, run),
+    /^1 ReplayWarning: the handler read `reasons` of the error of the step "pay"/,
+  );
 });
 
 Deno.test("a trial gives a handler no outcome that it hasn't seen", async () => {
@@ -161,7 +158,6 @@ Deno.test("a trial has middleware, schemas and a time limit, and names jobs with
   let closed = 0;
   const main = { name: "main", run: program("?ok") };
   const { node } = await start({ main: main.run }, {
-    strict: true,
     middleware: [(_, next) => next().then(() => void closed++)],
   });
   assert.deepEqual([textOf(await node.replay([main], PATIENT)), closed], ["1", 2]);

@@ -356,7 +356,7 @@ Deno.test("completed calls are undone in line with steps, and a retry runs all o
     book: (ctx, what) =>
       what === "boat" ? Promise.reject(fatal("full")) : ctx.step("book", effect(what)),
     undo,
-  }, { strict: true });
+  });
   await node.pass("1m");
   assert.match(await log(), /the call "book" was undone/);
   await job.retry();
@@ -399,7 +399,7 @@ Deno.test("a retry after an undo runs the child that failed the job, though anot
       }
     },
     ship: (_ctx, key: string) => effect(key, Number(key === "bob"))(),
-  }, { strict: true });
+  });
   await node.pass("1m");
   await job.retry();
   await job.result();

@@ -9,7 +9,7 @@ import { TcpProxy } from "../../support/tcp_proxy.ts";
 import type { Open } from "./job_layout.ts";
 
 const ANSWER = `import { opened } from "./_gates.ts";
-export default { name: "answer", isolation: "inline", strict: true, retry: { attempts: 1 }, async run(ctx) {
+export default { name: "answer", isolation: "inline", retry: { attempts: 1 }, async run(ctx) {
   await ctx.step("plan", async () => {
     for (const value of ["Let me ", "look.", { tool: "<b>search</b>" }, null, "\\u001b[31mred\\u0000 "]) {
       await ctx.emit(value);

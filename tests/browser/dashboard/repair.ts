@@ -8,7 +8,6 @@ import { eventually } from "../../support/eventually.ts";
 export const PARCEL = `export default {
   name: "parcel",
   isolation: "inline",
-  strict: true,
   async run(ctx, how) {
     await ctx.step("charge", () => "paid", how === "refunded" ? { undo: "echo" } : {});
     await ctx.step("tax", () => 16);

@@ -6,7 +6,6 @@ import { send } from "../../support/dashboard_node.ts";
 
 export const INVOICE = `export default {
   name: "invoice",
-  strict: true,
   async run(ctx, items) {
     for (const key of items ?? []) await ctx.call("echo", key, { name: "pack", key });
     await ctx.step("charge", () => "paid", { undo: "echo" });
@@ -20,7 +19,6 @@ export const INVOICE = `export default {
 
 export const EMBED = `export default {
   name: "embed",
-  strict: true,
   isolation: "inline",
   async run(ctx, item) {
     const fail = (message) => Promise.reject(Object.assign(new Error(message), { retryable: false }));
@@ -33,7 +31,6 @@ export const EMBED = `export default {
 /** It runs in a sandbox. */
 export const IMPORT = `export default {
   name: "import",
-  strict: true,
   async run(ctx, item) {
     const fail = (message) => Promise.reject(Object.assign(new Error(message), { retryable: false }));
     if (item !== null) return (item === 1 || item === 2) && ctx.attempt === 1 ? fail("down") : item;

@@ -6,7 +6,6 @@ import { send } from "../../support/dashboard_node.ts";
 
 export const FAMILY = `export default {
   name: "family",
-  strict: true,
   run: async (ctx) => void await ctx.callEach("echo", [1, 2, 3]),
 };`;
 

@@ -93,7 +93,6 @@ export class Scene {
       ["work", "side"].map((name) =>
         defineJob({
           name,
-          strict: true,
           run: async (ctx, payload: Payload) => {
             if (!isAlive()) return;
             const { jobId: id, queue, concurrencyKey } = ctx;

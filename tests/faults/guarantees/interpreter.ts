@@ -89,13 +89,13 @@ export function handlerNamed(name: string, workflows: typeof runWorkflow) {
     name,
     grace: "1s",
     async run(ctx: HandlerContext, { program, workflow }: Payload): Promise<Returned> {
-      const attempt = new Attempt(ctx);
+      const attempt = new Attempt(ctx, hasCheckpoint(program));
       attempt.note({
         what: "begin",
         pid: Deno.pid,
         attempt: ctx.attempt,
         dueMs: ctx.scheduledFor.getTime(),
-        checkpoint: (ctx.lastCheckpoint ?? null) as Checkpoint | null,
+        checkpoint: attempt.resumes ? ctx.lastCheckpoint as Checkpoint | null : null,
       });
       ctx.signal.addEventListener("abort", () => attempt.note({ what: "signalled" }));
       try {
@@ -115,10 +115,15 @@ export function handlerNamed(name: string, workflows: typeof runWorkflow) {
   };
 }
 
+function hasCheckpoint(program: Program): boolean {
+  return program.some((one) => one.op === "checkpoint" || "body" in one && hasCheckpoint(one.body));
+}
+
 class Attempt {
   #checkpoints = 0;
 
-  constructor(private readonly ctx: HandlerContext) {}
+  /** `resumes`: it reads its checkpoint, so it may submit jobs only in steps. */
+  constructor(private readonly ctx: HandlerContext, readonly resumes: boolean) {}
 
   note(event: Event): void {
     const { jobId: job, fence } = this.ctx;
@@ -153,7 +158,7 @@ class Attempt {
       }
       case "postpone": {
         // Only the first attempt that gets here postpones.
-        if (await ctx.step(`postpone ${path}`, () => ctx.fence) !== ctx.fence) return;
+        if (await ctx.step("postpone", () => ctx.fence, { key: path }) !== ctx.fence) return;
         const untilMs = Date.now() + POSTPONE_MS;
         this.note({ what: "postpone", untilMs });
         return ctx.postpone(new Date(untilMs));
@@ -168,7 +173,7 @@ class Attempt {
         const { fence, children } = await ctx.step(instruction.name, () => {
           this.note({ what: "step-ran", path });
           return this.emitAround(path, () => this.run(instruction.body, `${path}.`));
-        });
+        }, { key: path });
         this.note({ what: "step-resolved", path, ranBy: fence });
         return children;
       }
@@ -179,17 +184,18 @@ class Attempt {
       case "submit": {
         const { name, program, options } = instruction;
         const payload: Payload = { label: `${ctx.jobId} ${path}`, program };
-        return { [path]: await ctx.submit(name, payload, options) };
+        const submit = () => ctx.submit(name, payload, options);
+        return {
+          [path]: await (this.resumes ? ctx.step("submit", submit, { key: path }) : submit()),
+        };
       }
     }
   }
 
-  /** Only steps whose paths end with an even digit emit, so that others are tested too. Releases before 0.9.0 can't. */
+  /** Only steps whose paths end with an even digit emit, so that others are tested too. */
   async emitAround<Result>(path: string | undefined, work: () => Promise<Result>): Promise<Result> {
     const { ctx } = this;
-    if (path === undefined || !/[02468]$/.test(path) || !Reflect.has(ctx, "emit")) {
-      return await work();
-    }
+    if (path === undefined || !/[02468]$/.test(path)) return await work();
     const emit = (part: Chunk["part"]) => {
       const chunk = { path, fence: ctx.fence, part };
       this.note({ what: "emitted", chunk });

@@ -12,7 +12,7 @@ import {
   type Report,
 } from "./evidence.ts";
 import { type Checkpoint, PLANNED_ERROR, type Returned } from "./interpreter.ts";
-import { instructionsOf, plannedFailures, replaysCheckpoints } from "./programs.ts";
+import { instructionsOf, plannedFailures } from "./programs.ts";
 
 /** A job fails when its node has died under it this often. */
 const LOSSES_THAT_FAIL = 4;
@@ -127,7 +127,6 @@ const steps: JobCheck = (job, { attemptsOf }, report) => {
 
 /** An attempt gets the latest checkpoint that resolved before it. */
 const checkpoints: JobCheck = (job, { attemptsOf }, report) => {
-  if (replaysCheckpoints(job.payload.program)) return;
   const attempts = attemptsOf(job.id);
   const isOlder = (one: Checkpoint | null, other: Checkpoint) =>
     one === null || (one[0] - other[0] || one[1] - other[1]) < 0;

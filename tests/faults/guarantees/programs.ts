@@ -89,22 +89,6 @@ export function instructionsOf(program: Program, prefix = ""): [string, Instruct
   ]);
 }
 
-/**
- * Tells whether a step's name comes again after a checkpoint. Such a job keeps an earlier checkpoint, and may be
- * suspended once to go back to it.
- */
-export function replaysCheckpoints(program: Program): boolean {
-  const flat = program.flatMap((one) => one.op === "parallel" ? one.body : one);
-  const hasCheckpoint = (some: Program) =>
-    instructionsOf(some).some(([, { op }]) => op === "checkpoint");
-  return flat.some((one, at) =>
-    one.op === "step" &&
-    flat.some((later, laterAt) =>
-      later.op === "step" && later.name === one.name && hasCheckpoint(flat.slice(at, laterAt))
-    )
-  );
-}
-
 /** How many attempts the program fails by itself before one succeeds. */
 export function plannedFailures(program: Program): number {
   const counts = instructionsOf(program).map(([, one]) => "attempts" in one ? one.attempts : 0);

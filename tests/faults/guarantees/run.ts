@@ -15,7 +15,6 @@ import { drawPlan, INITIAL_QUEUES, ORDERED_QUEUE, type Round } from "./plan.ts";
 import { checkRequests } from "./request_checks.ts";
 import { Site } from "./site.ts";
 import type { TestStore } from "./stores.ts";
-import { replaysCheckpoints } from "./programs.ts";
 import { checkStreams } from "./stream_checks.ts";
 import { checkWorkflows } from "./workflow_checks.ts";
 
@@ -123,9 +122,7 @@ class Run {
     // A node ends a sandbox that is too slow to notice its signal.
     const living = new Set(await findProcesses(() => true));
     // The handler of a suspended attempt records no end.
-    const maySuspend = ({ payload }: ProgramJob) =>
-      payload?.workflow || replaysCheckpoints(payload?.program ?? []);
-    return (jobs as ProgramJob[]).filter((job) => !maySuspend(job)).filter((job) => {
+    return (jobs as ProgramJob[]).filter((job) => !job.payload?.workflow).filter((job) => {
       const attempts = byJob.get(job.id) ?? [];
       return attempts.some(({ begin, end, entries }) =>
         end === undefined && !entries.some(({ what }) => what === "signalled") &&
