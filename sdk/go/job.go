@@ -72,7 +72,8 @@ type Job struct {
 	ConcurrencyKey   string            `json:"concurrencyKey"`
 	MaxPostponements *int              `json:"maxPostponements"`
 	KeepPlace        bool              `json:"keepPlace"`
-	Collect          *bool             `json:"collect"` // false if its payload was submitted as a whole list
+	KeyInherited     bool              `json:"keyInherited"` // it takes its place in its ordered key when it is due
+	Collect          *bool             `json:"collect"`      // false if its payload was submitted as a whole list
 	TraceContext     map[string]string `json:"traceContext"`
 
 	Signals *KeySignals `json:"signals"` // nil unless it has got a [Signal] by its unique key

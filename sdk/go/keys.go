@@ -111,7 +111,11 @@ func (a *attempt) checkIdentity(u use, outer *runningStep) error {
 
 func (a *attempt) checkNeedsNoKey(u use, outer *runningStep) error {
 	if outer == nil && a.hasReadCheckpoint {
-		return brokenRule("%v has no key, but its handler has read the checkpoint, and may skip work. %s%s", u, giveKey, a.wayPast("checkpoint"))
+		remedy := giveKey
+		if u.kind == "signal" {
+			remedy += ", and KeylessSignals if its senders use no keys"
+		}
+		return brokenRule("%v has no key, but its handler has read the checkpoint, and may skip work. %s%s", u, remedy, a.wayPast("checkpoint"))
 	}
 	for ; outer != nil; outer = outer.outer {
 		if outer.itemKey != "" {

@@ -178,7 +178,8 @@ type newWait struct {
 	Undo        string `json:"undo,omitempty"`
 	StepsSince  int    `json:"stepsSince,omitempty"`
 
-	key string // which Name includes
+	key          string // which Name includes
+	takesKeyless bool   // reported in Awaited
 }
 
 type fanOutResult struct {

@@ -94,6 +94,9 @@ type WaitOptions struct {
 	Key      any           // tells it from other uses of the name; see [StepOptions].Key
 	Timeout  time.Duration // the longest to wait; a negative one has already passed
 	Deadline time.Time     // the latest to wait until; excludes Timeout
+
+	// KeylessSignals lets a wait with a Key also take signals without one, as a loop with checkpoints may need.
+	KeylessSignals bool
 }
 
 // WaitFor returns the body of the job's next signal of this name, and suspends the job like [Sleep]
@@ -105,12 +108,14 @@ func WaitFor[T any](ctx context.Context, signal string, options *WaitOptions) (T
 // StartWaitFor starts a [WaitFor] without waiting for it.
 func StartWaitFor[T any](ctx context.Context, signal string, options *WaitOptions) *Future[T] {
 	o := cmp.Or(options, &WaitOptions{})
-	terms := newWait{Kind: "signal", Name: cmp.Or(o.Name, signal), Check: signal, Signal: signal}
+	terms := newWait{Kind: "signal", Name: cmp.Or(o.Name, signal), Check: signal, Signal: signal, takesKeyless: o.KeylessSignals}
 	var invalid error
 	switch {
 	case !signalName.MatchString(signal):
 		invalid = errors.New("the name of a signal must be 1 to 200 characters from " +
 			"A-Z a-z 0-9 . _ : @ ~ + = -, and begin with a letter or digit")
+	case o.KeylessSignals && o.Key == nil:
+		invalid = errors.New("KeylessSignals needs a Key, because a wait without one takes such signals anyway")
 	case o.Timeout != 0 && !o.Deadline.IsZero():
 		invalid = errors.New("set either Timeout or Deadline, not both")
 	case o.Timeout != 0:

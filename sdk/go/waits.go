@@ -21,16 +21,17 @@ const (
 
 // wait is one use of a wait's name. The attempt's mutex guards it.
 type wait struct {
-	id          string
-	use         use
-	unsent      *newWait // until the node has it
-	outcome     *waitOutcome
-	lost        bool // it has lost a race, so it takes no signal and doesn't wake the job
-	hasChildren bool
-	signal      string         // its name, if it waits for one
-	backoff     *time.Duration // if it comes between two tries of a step
-	step        use            // whose backoff it is
-	isInPlace   bool           // the job isn't suspended during this backoff
+	id           string
+	use          use
+	unsent       *newWait // until the node has it
+	outcome      *waitOutcome
+	lost         bool // it has lost a race, so it takes no signal and doesn't wake the job
+	hasChildren  bool
+	signal       string         // its name, if it waits for one
+	takesKeyless bool           // it has a key, but also takes signals without one
+	backoff      *time.Duration // if it comes between two tries of a step
+	step         use            // whose backoff it is
+	isInPlace    bool           // the job isn't suspended during this backoff
 }
 
 // work is what the guard takes the wait for.
@@ -120,7 +121,7 @@ func (a *attempt) hasBegun(terms newWait) bool {
 // find returns the wait of these terms, and whether they are those that it was stored with.
 func (ws *waits) find(terms *newWait) (w *wait, fits bool) {
 	u := use{kind: terms.Kind, name: terms.Name, key: terms.key, turn: terms.Turn}
-	w = &wait{id: u.id(), use: u, hasChildren: terms.Request != "", signal: terms.Signal}
+	w = &wait{id: u.id(), use: u, hasChildren: terms.Request != "", signal: terms.Signal, takesKeyless: terms.takesKeyless}
 	check, isStored := ws.checks[w.id]
 	if !isStored {
 		w.unsent = terms
@@ -307,6 +308,9 @@ func (ws *waits) report() (report reportBody, isComplete bool) {
 		}
 		if !w.lost {
 			report.Awaited = append(report.Awaited, w.id)
+			if w.takesKeyless {
+				report.Awaited = append(report.Awaited, "keyless:"+w.id)
+			}
 		}
 	}
 	return report, isComplete

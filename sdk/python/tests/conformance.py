@@ -157,6 +157,7 @@ def start_wait(ctx: AnyContext, action: Action) -> Any:
         case "signal":
             if "timeoutMs" in action:
                 options["timeout"] = timedelta(milliseconds=action["timeoutMs"])
+            options["keyless_signals"] = action.get("keylessSignals", False)
             return method("wait_for")(action["signal"], **options)
         case "call":
             options["detached"] = action.get("detached", False)

@@ -106,6 +106,38 @@ export const REPLAY_CASES: Record<string, (scene: Scene, worker: Program) => Pro
     assert.doesNotMatch(`${await scene.log(id)}`, /unread/);
   },
 
+  async "after a checkpoint, waits with keylessSignals take signals without keys in their order"(
+    scene,
+  ) {
+    const add = (key: string) => signal("add", { key, keylessSignals: true });
+    const id = await scene.script([
+      { ...add("1"), fresh: true },
+      CHECKPOINT,
+      ...["2", "3", "4"].map(add),
+    ], { delay: "1h" });
+    const send = (body: number, query = "") =>
+      scene.api("POST", `/job/${id}/signal/add${query}`, body);
+    await send(1);
+    await send(2);
+    await send(4, "?key=4");
+    await scene.api("POST", `/job/${id}/run`);
+    await until(async () => {
+      const job = await scene.api<{ state: string; waitingFor?: object }>("GET", `/job/${id}`);
+      return job.state === "scheduled" && JSON.stringify(job.waitingFor ?? []).includes("[key 3]");
+    }, () => "the third wait");
+    await send(3);
+    const { result } = await scene.ends(id);
+    assert.deepEqual((result as unknown[]).slice(-3), [{ body: 2 }, { body: 3 }, { body: 4 }]);
+    assert.doesNotMatch(`${await scene.log(id)}`, /signal/);
+  },
+
+  async "the hold of a wait without a key after a checkpoint names keylessSignals"(scene) {
+    const id = await scene.script([{ ...signal("add"), fresh: true }]);
+    const { error } = await scene.reach(id, ({ error }) => error !== null);
+    assert.match(error!.message, /keyless_?signals/i);
+    await isHeld(scene, id);
+  },
+
   async "a signal for a key goes to a successor if a wait took it that nobody awaited"(scene) {
     const actions = [signal("add"), { ...signal("add"), op: "start" }, sleep(1)];
     const job = {

@@ -44,6 +44,7 @@ type action struct {
 	Items            []json.RawMessage
 	Concurrency      int
 	MaxFailures      int
+	KeylessSignals   bool
 	CancelAfterMs    milliseconds
 	Of               []action
 }

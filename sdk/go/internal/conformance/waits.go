@@ -21,7 +21,7 @@ func start(ctx context.Context, a action) begun {
 	}
 	switch a.Kind {
 	case "signal":
-		future := orrery.StartWaitFor[any](ctx, a.Signal, &orrery.WaitOptions{Name: a.As, Key: a.key(), Timeout: a.TimeoutMs.duration()})
+		future := orrery.StartWaitFor[any](ctx, a.Signal, &orrery.WaitOptions{Name: a.As, Key: a.key(), Timeout: a.TimeoutMs.duration(), KeylessSignals: a.KeylessSignals})
 		return begun{future, func() (any, error) {
 			body, err := future.Get(ctx)
 			if errors.Is(err, orrery.ErrSignalTimeout) {

@@ -45,6 +45,7 @@ interface Action extends Submission {
   readonly attempts?: number;
   readonly on?: readonly string[];
   readonly fresh?: boolean;
+  readonly keylessSignals?: boolean;
   readonly value: unknown;
   readonly text: string;
   readonly times: number;
@@ -148,13 +149,18 @@ function runScript(ctx: HandlerContext, script: Pick<Action, "do">): Promise<unk
 
 function wait(ctx: HandlerContext, action: Action): Promise<unknown> {
   const { as, queue, timeoutMs, untilMs, detached = false, concurrency = 100 } = action;
+  const { keylessSignals = false } = action;
   const named = { ...(as !== undefined && { name: as }), ...(action.key && { key: action.key }) };
   const sla = action.cancelAfterMs !== undefined && { cancelAfter: action.cancelAfterMs };
   const child = { ...named, ...(queue !== undefined && { queue }), ...(sla && { sla }) };
   const limit = action.maxFailures !== undefined && { maxFailures: action.maxFailures };
   switch (action.kind) {
     case "signal":
-      return ctx.waitFor(action.signal, { ...named, ...(timeoutMs && { timeout: timeoutMs }) })
+      return ctx.waitFor(action.signal, {
+        ...named,
+        ...(timeoutMs && { timeout: timeoutMs }),
+        keylessSignals,
+      })
         .then((body) => body === undefined ? "timed out" : { body });
     case "call": {
       const undo = action.undo && { name: action.undo.name, queue: action.undo.queue };
