@@ -5388,8 +5388,7 @@ export interface components {
             readonly known: number;
             readonly begin: readonly components["schemas"]["WorkerWait"][];
             readonly awaited: readonly string[];
-            /** @enum {number} */
-            readonly revision?: 2 | 3 | 4 | 5 | 6 | 7;
+            readonly revision?: number;
         } | {
             readonly token: string;
             /** @constant */
@@ -5416,8 +5415,7 @@ export interface components {
             readonly known: number;
             readonly begin: readonly components["schemas"]["WorkerWait"][];
             readonly awaited: readonly string[];
-            /** @enum {number} */
-            readonly revision?: 2 | 3 | 4 | 5 | 6 | 7;
+            readonly revision?: number;
         } | {
             readonly token: string;
             /** @constant */
