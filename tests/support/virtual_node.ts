@@ -14,7 +14,7 @@ const PATIENCE_MS = 20_000;
 export function virtualNode(
   now: string,
   config: Readonly<Record<string, unknown>> = {},
-  parts: Partial<Pick<TestParts, "log" | "handlers">> = {},
+  parts: Partial<Pick<TestParts, "log" | "handlers" | "store" | "boot">> = {},
 ) {
   const failing = new Set<string>();
   /** Every attempt: its job, its `ctx.scheduledFor`, and when it began. */

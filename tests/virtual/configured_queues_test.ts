@@ -178,7 +178,11 @@ Deno.test("a queue that the file doesn't limit gets no warning, and is reset to 
     const set = await client.queues.put(name, { concurrency: 3, perKey: { ordered: true } });
     assert.deepEqual([set.warnings, set.limitsFrom], [undefined, undefined]);
     const { concurrency, perKey } = await client.queues.reset(name);
-    assert.deepEqual([concurrency, perKey], [null, { concurrency: null, rate: null }]);
+    assert.deepEqual([concurrency, perKey], [null, {
+      concurrency: null,
+      rate: null,
+      inherit: true,
+    }]);
   }
   assert.deepEqual(logged, []);
 });

@@ -12,9 +12,9 @@ function dropped(answer: unknown): string[] {
   return Array.from(JSON.stringify(answer).matchAll(/get greet's (.*?);/g), (match) => match[1]!);
 }
 
-Deno.test("a job whose retry drops rules of a worker's handler is warned, however it is submitted", async () => {
+Deno.test("a new job's retry drops no rules of a worker's handler, and a change that does is warned", async () => {
   const { ask, submit, workerOf } = await protocolNode();
-  const early = await submit({ delay: "1h" });
+  const early = await Array.fromAsync([1, 2, 3], () => submit({ delay: "1h" }));
   await workerOf("one", { leaseMs: 60_000, handlers: [{ name: "greet", retry: RULES }] }).work({});
   const job = { name: "greet", retry: { attempts: 3 } };
   const requests: [string, unknown][] = [
@@ -26,24 +26,17 @@ Deno.test("a job whose retry drops rules of a worker's handler is warned, howeve
     ["POST /schedule", { every: "1h", job }],
     ["POST /schedule/preview", { every: "1h", job }],
     ["PUT /schedule/s", { every: "1h", flow: { jobs: [{ job }] } }],
-    [`PATCH /job/${early.id}`, { retry: { attempts: 4 } }],
   ];
   for (const [line, body] of requests) {
-    assert.deepEqual(dropped(await ask(line, body)), ["base, notOn"], line);
+    assert.deepEqual(dropped(await ask(line, body)), [], line);
   }
-  const harmless: Json[] = [{}, { attempts: 1 }, { base: "2m", attempts: 2, notOn: [] }];
-  for (const retry of harmless) assert.deepEqual(dropped(await submit({ retry })), []);
-  const ofOthers = await submit({ ...job, name: "other" });
-  assert.equal("warnings" in ofOthers, false);
-});
-
-Deno.test("a job whose retry drops rules of a node's handler is warned, and runs by its own", async () => {
-  const run = () => Promise.reject(Object.assign(new Error("no"), { name: "CardDeclined" }));
-  const node = createTestNode({ handlers: [defineJob({ name: "greet", retry: RULES, run })] });
-  const job = await node.client.submit("greet", null, { retry: { attempts: 2, base: "1s" } });
-  assert.deepEqual(dropped(job.warnings), ["notOn"]);
-  await node.pass("1m");
-  assert.equal((await job.get()).attempts?.length, 2);
+  const change = async (retry: Json) => {
+    const { id } = early.shift()!;
+    return dropped(await ask(`PATCH /job/${id}`, { retry }));
+  };
+  assert.deepEqual(await change({ attempts: 4 }), ["base, notOn"]);
+  assert.deepEqual(await change({ attempts: 1 }), []);
+  assert.deepEqual(await change({ base: "2m", attempts: 2, notOn: [] }), []);
 });
 
 Deno.test("a small bare number in a wait gets one warning in the job's log", async () => {

@@ -33,7 +33,7 @@ Deno.test("an attempt after a rerun has the history before the step, numbered an
   assert.equal(next.idempotencyKey, attempt.idempotencyKey);
   assert.deepEqual(next.steps?.map(({ name }) => name), ["charge"]);
   assert.deepEqual(next.waits, {
-    ended: [{ id: "signal:1:order", result: '"order"', position: 0 }],
+    ended: [{ id: "signal:1:order", result: '"order"', position: 0, signalKey: "" }],
     open: [],
     signals: 1,
   });
@@ -42,7 +42,7 @@ Deno.test("an attempt after a rerun has the history before the step, numbered an
     ["tax", "ship"].map((name) => ({ name, turn: 1, idempotencyKey: `${id}#2` })),
   );
   const { ended } = only(await worker.report(next, signal("approval", 1)));
-  assert.deepEqual(ended, [{ id: "signal:1:approval", result: '"approval"' }]);
+  assert.deepEqual(ended, [{ id: "signal:1:approval", result: '"approval"', signalKey: "" }]);
 });
 
 Deno.test("a step that has failed without being stored keeps its key after an undo", async () => {

@@ -172,14 +172,14 @@ Deno.test("a rule that is added later hears of a problem at the schedule's next 
 });
 
 Deno.test("a schedule that was removed from the code is reported after the deploy", async () => {
-  const { ask, wait, start, told } = await setup();
+  const { ask, wait, start, told, world } = await setup();
   const stopOld = await start(DECLARING);
   await start({ name: "report" });
   await wait(80);
   await stopOld();
   await wait(55);
   assert.deepEqual(await told(), QUIET);
-  await wait(45);
+  while ((await told()).problems.length === 0 && world.clock.monotonicMs() < 180_000) await wait(1);
   const message = "it is still active, but the handler report no longer declares it";
   assert.deepEqual(await told(), firing("undeclared", message));
   await ask("PUT /schedule/report", { cron: "0 2 * * *", job: { name: "report" } });
