@@ -21,14 +21,9 @@ async function run(ctx: HandlerContext, { error, where }: Plan): Promise<number>
   let tries = 0;
   const fail = () => (tries++, Promise.reject(new ERRORS[error]()));
   if (where === "handler" || ctx.attempt > 1) await fail();
-  try {
-    await ctx.step("fail", fail, where === "step" ? { retry } : {});
-  } catch (thrown) {
-    if (where === "replay") {
-      await ctx.call("noop");
-      throw thrown;
-    }
-  }
+  const step = ctx.step("fail", fail, where === "step" ? { retry } : {});
+  if (where === "replay") await ctx.call("noop");
+  await (where === "replay" ? step : step.catch(() => {}));
   return tries;
 }
 

@@ -48,7 +48,7 @@ Deno.test("cancelAfter ends a fan-out with maxFailures, and a retry doesn't coun
     name: "item",
     async run(ctx, index: number) {
       if (index === 0) throw new Error("broken");
-      if (!isMended) await ctx.waitFor("go");
+      if (!isMended) ctx.postpone("1d");
       runs.push(index);
     },
   }, {

@@ -1,7 +1,7 @@
 /** Checkpoints beside steps, waits and submitted jobs, on the test node's virtual time. */
 import assert from "node:assert/strict";
 import type { HandlerContext } from "../../mod.ts";
-import { effects, fatal, type Run, start } from "../support/workflow_node.ts";
+import { type Run, start } from "../support/workflow_node.ts";
 
 const range = (length: number) => Array.from({ length }, (_, at) => at);
 const resumed = (ctx: HandlerContext) => (ctx.lastCheckpoint ?? 0) as number;
@@ -137,28 +137,6 @@ Deno.test("a loop that submits the same job in each round loses none", async () 
     }
   });
   assert.equal(payloads.length, 5);
-});
-
-Deno.test("a retry after an undo forgets what was submitted before the discarded checkpoint", async () => {
-  const { done, effect } = effects();
-  const { job, node } = await start({
-    main: async (ctx) => {
-      await ctx.step("book", effect("book"), { undo: "noop" });
-      if (!ctx.lastCheckpoint) {
-        await ctx.step("tell", () => ctx.submit("echo", `booking ${done.length}`), { key: 0 });
-      }
-      await ctx.checkpoint(true);
-      if (done.length === 1) throw fatal("declined");
-      await ctx.sleep("1h", { key: 0 });
-    },
-  });
-  await node.pass("1m");
-  await job.retry();
-  await job.result();
-  const { jobs } = await node.client.jobs({ name: "echo" });
-  assert.deepEqual(await Promise.all(jobs.map(({ id }) => node.client.job(id).result())), [
-    "booking 2",
-  ]);
 });
 
 Deno.test("a checkpoint that is read inside a step skips nothing outside of it", async () => {

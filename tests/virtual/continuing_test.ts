@@ -42,8 +42,8 @@ Deno.test("signals that a run hasn't read reach the next one in their order", as
     async main(ctx, seen: unknown[]) {
       if (seen.length === 6) return seen;
       if (seen.length > 0) return ctx.continueAsNew([...seen, await ctx.waitFor("item")]);
-      // The loser of this race takes a signal that the handler never gets.
-      await Promise.race([(async () => await ctx.waitFor("item"))(), ctx.sleep("1m")]);
+      // It takes a signal that the handler never gets.
+      void ctx.waitFor("item");
       await ctx.sleep("1h");
       return ctx.continueAsNew([1]);
     },

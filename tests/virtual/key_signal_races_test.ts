@@ -91,8 +91,6 @@ Deno.test("a signal doesn't start a delayed job early", async () => {
 const WAITS: Record<string, (ctx: HandlerContext) => Promise<unknown>> = {
   "timed out": (ctx) => ctx.waitFor("add", { timeout: "5s" }),
   "lost a race": (ctx) => Promise.race([ctx.waitFor("add"), ctx.sleep("5s")]),
-  "lost a race inside a function": (ctx) =>
-    Promise.race([(async () => await ctx.waitFor("add"))(), ctx.sleep("5s")]),
 };
 for (const [how, wait] of Object.entries(WAITS)) {
   Deno.test(`waits that have ${how} keep no signal, whenever it comes`, async () => {

@@ -17,7 +17,7 @@ Deno.test("jobs wait for room for their histories without a slot, an attempt or 
     name: "heavy",
     retry: { attempts: 1 },
     async run(ctx, team: string) {
-      for (let at = 0; at < 5; at++) await ctx.step("load", () => "x".repeat(200_000));
+      for (let at = 0; at < 5; at++) await ctx.step("load", () => "x".repeat(200_000), { key: at });
       await ctx.sleep("10s");
       running.push(team);
       await gate.promise;

@@ -176,7 +176,9 @@ Deno.test("the large results in one job's history are bounded", async () => {
   let [steps, calls] = [0, 0];
   const { job, node } = await start({
     async main(ctx) {
-      for (steps = 0;; steps++) await ctx.step("load", () => FULL, { retry: { attempts: 1 } });
+      for (steps = 0;; steps++) {
+        await ctx.step("load", () => FULL, { key: steps, retry: { attempts: 1 } });
+      }
     },
     child: () => (calls++, FULL),
     parent: (ctx) => Promise.all(Array.from({ length: 33 }, () => ctx.call("child", null))),

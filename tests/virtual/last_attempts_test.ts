@@ -123,9 +123,9 @@ Deno.test("on and notOn match the classes of a thrown error, for jobs and for st
       if (where === "job") pay();
       if (where === "step") await ctx.step("pay", pay, { retry });
       // After the sleep, the handler has only a copy of the error.
-      const caught = await ctx.step("pay", pay).catch((error: unknown) => error);
+      const late = ctx.step("pay", pay);
       await ctx.sleep("1m");
-      throw caught;
+      await late;
     },
   });
   const node = createTestNode({ handlers: [handler] });

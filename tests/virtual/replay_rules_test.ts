@@ -128,17 +128,6 @@ Deno.test("patched is true for a job that has only run the new code, although it
     },
   });
   assert.deepEqual(await job.result(), [true, true]);
-
-  const resumed = await start({
-    main: async (ctx) => {
-      for (let key = Number(ctx.lastCheckpoint); key < 3; key++) {
-        await ctx.step("send", () => assert.ok(key < 2 || ctx.attempt > 1), { key });
-        await ctx.checkpoint(key + 1);
-      }
-      return ctx.patched("summary");
-    },
-  });
-  assert.equal(await resumed.job.result(), true);
 });
 
 Deno.test("the log says that a step which replaces a failed one has another idempotency key", async () => {

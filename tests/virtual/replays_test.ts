@@ -19,21 +19,21 @@ const ORDERS = [
 
 Deno.test("a loop with a step, a checkpoint and a sleep skips none of them", async () => {
   for (const order of ORDERS) {
-    for (const [rounds, isNamed] of [[1], [2], [6], [2, true], [6, true]] as [number, boolean?][]) {
+    for (const rounds of [1, 2, 6]) {
       const sent: number[] = [];
       const { job, timeline } = await start({
         main: async (ctx) => {
           for (let at = resumed(ctx); at < rounds; at++) {
             for (const part of order) {
-              if (part === "step") {
-                await ctx.step(isNamed ? `send ${at}` : "send", () => sent.push(at));
-              } else await (part === "sleep" ? ctx.sleep("1h") : ctx.checkpoint(at + 1));
+              if (part === "step") await ctx.step("send", () => sent.push(at), { key: at });
+              else if (part === "sleep") await ctx.sleep("1h", { key: at });
+              else await ctx.checkpoint(order.at(-1) === part ? at + 1 : at);
             }
           }
           return ctx.attempt;
         },
       });
-      const what = `${order} × ${rounds}, named: ${isNamed}`;
+      const what = `${order} × ${rounds}`;
       assert.equal(await job.result(), 1, what);
       assert.deepEqual(sent, range(rounds), what);
       assert.equal(
@@ -51,7 +51,7 @@ Deno.test("a retry of a loop with a step and a checkpoint goes on with the item 
     const { job } = await start({
       main: async (ctx) => {
         for (let at = resumed(ctx); at < 4; at++) {
-          await ctx.step("send", effect(`${at}`, Number(at === failing)));
+          await ctx.step("send", effect(`${at}`, Number(at === failing)), { key: at });
           await ctx.checkpoint(at + 1);
         }
       },
@@ -67,7 +67,7 @@ Deno.test("a loop that postpones itself after each checkpoint sends every item",
     main: async (ctx) => {
       for (let at = resumed(ctx); at < 4; at++) {
         const isNew = !sent.includes(at);
-        await ctx.step("send", () => sent.push(at));
+        await ctx.step("send", () => sent.push(at), { key: at });
         await ctx.checkpoint(at + 1);
         if (isNew && sent.includes(at)) ctx.postpone("1m");
       }
@@ -87,11 +87,11 @@ Deno.test("work outside of steps that a checkpoint has passed is not repeated af
         rows.push(at);
         await ctx.checkpoint(at + 1);
       }
-      await ctx.sleep("1h");
+      await ctx.sleep("1h", { key: "between" });
       for (let at = resumed(ctx); at < 2 * total; at++) {
-        await ctx.step("send", () => sent.push(at));
+        await ctx.step("send", () => sent.push(at), { key: at });
         await ctx.checkpoint(at + 1);
-        await ctx.sleep("1h");
+        await ctx.sleep("1h", { key: at });
       }
     },
   });
@@ -99,7 +99,7 @@ Deno.test("work outside of steps that a checkpoint has passed is not repeated af
   assert.deepEqual([rows, sent], [[0, 1, 2], [3, 4, 5]]);
 });
 
-Deno.test("a loop that sleeps between checkpoints and has no steps is told to use them", async () => {
+Deno.test("a loop that sleeps between checkpoints is told to give its sleep a key", async () => {
   const pages: number[] = [];
   const { job } = await start({
     main: async (ctx) => {
@@ -110,8 +110,8 @@ Deno.test("a loop that sleeps between checkpoints and has no steps is told to us
       }
     },
   });
-  await assert.rejects(job.result(), /do the work of each round in a step/);
-  assert.deepEqual(pages, [0, 1]);
+  await assert.rejects(job.result(), /the sleep "sleep" comes after .* checkpoint.*`key`/);
+  assert.deepEqual(pages, [0]);
 });
 
 Deno.test("a fan-out without items stays empty when its source has changed", async () => {
@@ -155,13 +155,17 @@ const LOSERS: Record<string, (ctx: HandlerContext) => Promise<unknown>> = {
   "async functions in Promise.all": (ctx) =>
     Promise.all(["a", "b"].map(async (name) => await ctx.waitFor(name))),
 };
+const DIRECT_LOSERS: typeof LOSERS = {
+  "a wait": (ctx) => ctx.waitFor("a"),
+  "a wait with then": (ctx) => ctx.waitFor("a").then(String),
+};
 const WINNERS: Record<string, (ctx: HandlerContext) => Promise<unknown>> = {
   "a sleep": (ctx) => ctx.sleep("1m"),
-  "an async function": async (ctx) => void await ctx.sleep("1m"),
+  "a step": (ctx) => ctx.step("quick", () => {}),
 };
 
-Deno.test("a signal that comes after a race was lost goes to the next waitFor, whatever the race had", async () => {
-  for (const [lost, loser] of Object.entries(LOSERS)) {
+Deno.test("a signal that comes after a wait has lost a race goes to the next waitFor", async () => {
+  for (const [lost, loser] of Object.entries(DIRECT_LOSERS)) {
     for (const [won, winner] of Object.entries(WINNERS)) {
       const { job, node } = await start({
         main: async (ctx) => {
@@ -238,18 +242,18 @@ Deno.test("a step that awaits a wait ends with the attempt when that wait is ref
 });
 
 Deno.test("a loop that fails between a checkpoint and its next wait goes on with that wait", async () => {
+  const bodies: unknown[] = [];
   const { job } = await start({
     main: async (ctx) => {
-      const bodies = [];
       for (let at = resumed(ctx); at < 3; at++) {
-        bodies.push(await ctx.waitFor("next"));
+        bodies.push(await ctx.waitFor("next", { key: at }));
         await ctx.checkpoint(at + 1);
         if (ctx.attempt === 1) throw new Error("once");
       }
       return bodies;
     },
   });
-  for (const body of ["a", "b", "c"]) await job.signal("next", body);
+  for (const [key, body] of ["a", "b", "c"].entries()) await job.signal("next", body, { key });
   assert.deepEqual(await job.result(), ["a", "b", "c"]);
 });
 
@@ -259,15 +263,14 @@ Deno.test("waits before and after a loop with checkpoints don't make it begin ag
     const { job } = await start({
       main: async (ctx) => {
         const first = resumed(ctx);
-        await ctx.call("noop");
+        await ctx.call("noop", null, { key: "first" });
         for (let page = first; page < 4; page++) {
           if (page === 2 && ctx.attempt === 1) throw new Error("once");
-          if (hasSteps) await ctx.step(`read ${page}`, () => {});
+          if (hasSteps) await ctx.step("read", () => {}, { key: page });
           pages.push(page);
           await ctx.checkpoint(page + 1);
         }
-        await ctx.sleep("1h");
-        await ctx.sleep("1h");
+        for (const key of ["a", "b"]) await ctx.sleep("1h", { key });
       },
     });
     await job.result();
@@ -275,13 +278,13 @@ Deno.test("waits before and after a loop with checkpoints don't make it begin ag
   }
 });
 
-Deno.test("a handler whose steps have names of their own gets its last checkpoint in every attempt", async () => {
+Deno.test("a handler with a step after its checkpoint gets its last checkpoint in every attempt", async () => {
   const seen: unknown[] = [];
   const { job } = await start({
     main: async (ctx) => {
       seen.push(ctx.lastCheckpoint);
       await ctx.checkpoint(ctx.attempt);
-      await ctx.step("load", () => {});
+      await ctx.step("load", () => {}, { key: 1 });
       if (ctx.attempt < 3) throw new Error("again");
     },
   });
@@ -293,9 +296,9 @@ Deno.test("a step that follows a wait goes on from its checkpoint", async () => 
   const begun: number[] = [];
   const { job } = await start({
     main: async (ctx) => {
-      const from = resumed(ctx);
       await ctx.sleep("1h");
       await ctx.step("import", async () => {
+        const from = resumed(ctx);
         begun.push(from);
         await ctx.checkpoint(from + 100);
         if (begun.length === 1) throw new Error("again");

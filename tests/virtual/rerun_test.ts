@@ -22,7 +22,7 @@ function shop() {
   return { ...node, terms };
 }
 
-Deno.test(`a completed ${kind} job keeps its earlier steps and its approval`, async () => {
+Deno.test(`a completed job keeps its earlier steps and its approval`, async () => {
   const { start, terms, done, keys, pass, rerun } = shop();
   const job = await start();
   await job.signal("approval", "ann");
@@ -40,7 +40,7 @@ Deno.test(`a completed ${kind} job keeps its earlier steps and its approval`, as
   assert.match(JSON.stringify(await job.logs()), /is rerun from the step \\"tax\\"/);
 });
 
-Deno.test(`a waiting ${kind} job goes back, twice, and waits again`, async () => {
+Deno.test(`a waiting job goes back, twice, and waits again`, async () => {
   const { start, terms, keys, rerun } = shop();
   const job = await start();
   assert.deepEqual(await rerun(job, "invoice"), ["invoice"]);
@@ -225,13 +225,15 @@ Deno.test("a flow that is still waiting gets the result of a rerun", async () =>
 });
 
 Deno.test("a name means all its keys and turns, unless one is given", async () => {
-  const { start, rerun, effects } = rerunNode({}, ({ step }) => ({
+  const { start, rerun, effects, pass } = rerunNode({}, ({ step }) => ({
     async main(ctx) {
       for (const key of ["a", "b", "c"]) await step(ctx, "send", { key });
       for (let turn = 1; turn <= 3; turn++) await step(ctx, "poll");
     },
   }));
   const job = await start();
+  await job.retry({ acceptChange: true });
+  await pass("1s");
   const polls = ["poll", "poll", "poll"];
   assert.deepEqual(await effects(job, "send"), ["step send ×3", "step poll ×3"]);
   assert.deepEqual(await rerun(job, "poll", { fromTurn: 3 }), ["poll"]);
@@ -288,9 +290,8 @@ Deno.test("a rerun clears the checkpoint and the status, and answers later patch
   const seen: unknown[] = [];
   const { start, rerun, effects } = rerunNode({}, ({ step }) => ({
     async main(ctx) {
-      seen.push(ctx.lastCheckpoint);
       await step(ctx, code.isPatched && ctx.patched("early") ? "charge v2" : "charge");
-      await step(ctx, "tax");
+      await step(ctx, "tax", { work: () => seen.push(ctx.lastCheckpoint) });
       await step(ctx, code.isPatched && ctx.patched("late") ? "pdf v2" : "pdf");
       if (!code.isPatched) ctx.status("printed");
       await ctx.checkpoint("printed");

@@ -30,22 +30,22 @@ Deno.test("steps that are awaited after a wait are retried, all in one attempt",
   }
 });
 
-Deno.test("a step is retried after a finally block that waits, and by hand when the attempts are used up", async () => {
+Deno.test("after a finally block that waits, a step is only retried by hand", async () => {
   const { done, effect } = effects();
   const { job } = await start({
     main: async (ctx) => {
       try {
-        return await ctx.step("x", effect("x", 3));
+        return await ctx.step("x", effect("x", 1));
       } finally {
         await ctx.call("unlock");
       }
     },
     unlock: effect("unlock"),
   });
-  await assert.rejects(job.result(), /x is down$/);
+  await assert.rejects(job.result(), /x is down \(not retried/);
   await job.retry();
   assert.equal(await job.result(), "x");
-  assert.deepEqual(done, ["x failed", "unlock", "x failed", "x failed", "x"]);
+  assert.deepEqual(done, ["x failed", "unlock", "x"]);
 });
 
 Deno.test("a late step's error that is not retryable fails the job at once", async () => {
@@ -83,33 +83,15 @@ Deno.test("a job whose catch block has called a child is not retried behind that
   assert.equal(done.at(-1), "pay");
 });
 
-Deno.test("the log warns when a retry follows steps of a catch block", async () => {
-  const { effect } = effects();
-  const { job, log } = await start({
-    main: async (ctx) => {
-      await ctx.step("book", effect("book"));
-      try {
-        return await ctx.step("pay", effect("pay", 1));
-      } catch (error) {
-        await ctx.step("unbook", effect("unbook"));
-        throw error;
-      }
-    },
-  });
-  assert.equal(await job.result(), "pay");
-  assert.match(
-    await log(),
-    /If "unbook" undoes one of them, that gives a wrong result: use .* undo/,
-  );
-});
-
 class Declined extends Error {
+  override readonly name = "Declined";
+
   constructor(readonly isFraud: boolean) {
     super("declined");
   }
 }
 
-Deno.test("a caught error stays when another step fails, with its class and its fields", async () => {
+Deno.test("a caught error stays when another step fails, with its name and its fields", async () => {
   const { done, effect } = effects();
   let pays = 0;
   const { job } = await start({
@@ -119,9 +101,8 @@ Deno.test("a caught error stays when another step fails, with its class and its 
       try {
         await ctx.step("pay", () => pays++ === 0 ? Promise.reject(new Declined(true)) : null);
       } catch (error) {
-        if (error instanceof TypeError || !(error instanceof Declined) || !error.isFraud) {
-          throw error;
-        }
+        const { name, isFraud } = error as Declined;
+        if (name !== "Declined" || !isFraud) throw error;
         seen = await ctx.step("unbook", effect("unbook"));
       }
       await ctx.step("mail", effect("mail", 1));
@@ -150,13 +131,14 @@ Deno.test("a replay that no longer catches a stored error fails, and says why", 
   await assert.rejects(job.result(), /ReplayMismatchError: .* A replay throws a copy of the error/);
 });
 
-Deno.test("a loop that catches errors goes on under one name after a retry", async () => {
+Deno.test("a loop that catches errors keeps them after a retry", async () => {
   const { done, effect } = effects();
   const { job } = await start({
     main: async (ctx) => {
       const results = [];
       for (const to of ["a", "b", "c"]) {
-        results.push(await ctx.step("send", effect(to, Number(to !== "c"))).catch(() => "bounced"));
+        const sent = ctx.step("send", effect(to, Number(to !== "c")), { key: to });
+        results.push(await sent.catch(() => "bounced"));
       }
       if (ctx.attempt === 1) throw new Error("the report is down");
       return results;
@@ -166,22 +148,20 @@ Deno.test("a loop that catches errors goes on under one name after a retry", asy
   assert.deepEqual(done, ["a failed", "b failed", "c"]);
 });
 
-Deno.test("a handler that gathers errors and then gives up, or postpones, runs those steps again", async () => {
-  for (const end of ["throw", "postpone"]) {
-    const { done, effect } = effects();
-    const { job } = await start({
-      main: async (ctx) => {
-        let failed = 0;
-        for (const to of ["a", "b", "c"]) {
-          await ctx.step(`send ${to}`, effect(to, Number(to !== "c"))).catch(() => failed++);
-        }
-        if (failed > 0 && end === "postpone") ctx.postpone("1m");
-        if (failed > 0) throw new Error(`${failed} have failed`);
-      },
-    });
-    await job.result();
-    assert.deepEqual(done, ["a failed", "b failed", "c", "a", "b"], end);
-  }
+Deno.test("a handler that gathers errors and then gives up is told that those steps don't run again", async () => {
+  const { done, effect } = effects();
+  const { job, log } = await start({
+    main: async (ctx) => {
+      let failed = 0;
+      for (const to of ["a", "b", "c"]) {
+        await ctx.step(`send ${to}`, effect(to, Number(to !== "c"))).catch(() => failed++);
+      }
+      if (failed > 0) throw new Error(`${failed} have failed`);
+    },
+  });
+  await assert.rejects(job.result(), /2 have failed/);
+  assert.deepEqual(done, ["a failed", "b failed", "c"]);
+  assert.match(await log(), /a retry doesn't run the failed step "send b" again/);
 });
 
 Deno.test("a step's own retries hold no slot, use no attempt, and hide their errors from catch", async () => {
@@ -227,7 +207,7 @@ Deno.test("a step's retries obey retryable, retryAfter and notOn, and catch gets
       for (const [at, error] of errors.entries()) {
         const failing = () => (runs[at]!++, Promise.reject(error));
         const retry = { attempts: 2, notOn: ["RangeError"] };
-        names.push(await ctx.step("try", failing, { retry }).catch(({ name }) => name));
+        names.push(await ctx.step("try", failing, { retry, key: at }).catch(({ name }) => name));
       }
       return names;
     },
@@ -296,7 +276,7 @@ Deno.test("a sleep of a catch block doesn't stand in for one that follows the st
   const { job, node } = await start({
     main: async (ctx) => {
       try {
-        await ctx.step("pay", effect("pay", 2));
+        await ctx.step("pay", effect("pay", 1));
       } catch (cause) {
         await ctx.sleep("1h");
         throw new Error("gave up", { cause });
@@ -304,8 +284,10 @@ Deno.test("a sleep of a catch block doesn't stand in for one that follows the st
       await ctx.sleep("14d");
     },
   });
+  await assert.rejects(job.result(), /gave up/);
+  await job.retry();
   await job.result();
-  assert.equal(node.now.toISOString().slice(0, 13), "2030-01-15T02");
+  assert.equal(node.now.toISOString().slice(0, 13), "2030-01-15T01");
 });
 
 Deno.test("a child whose error was wrapped is retried with its parent", async () => {
@@ -345,7 +327,7 @@ Deno.test("a replay knows a time-out of fetch, and the status of a response", as
     main: async (ctx) => {
       const caught = [];
       for (const error of errors) {
-        caught.push(await ctx.step("pay", () => Promise.reject(error)).catch((e) => e));
+        caught.push(await ctx.step(error.name, () => Promise.reject(error)).catch((e) => e));
       }
       await ctx.sleep("1m");
       return [

@@ -258,6 +258,7 @@ Deno.test("a signal that was passed on from the loser of a race holds its job, a
     [waiting(0, [signal("vote"), { kind: "sleep", name: "sleep", turn: 1, delayMs: 1 }])],
     [waiting(1, [signal("open")], ["signal:1:vote"])],
     "vote",
+    [waiting(2, [], ["signal:1:open"])],
     "open",
     [step("count", 1, "vote", { position: 3 }), waiting(3, [signal("go")])],
     "go",

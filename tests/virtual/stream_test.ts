@@ -89,12 +89,12 @@ Deno.test("a reader can resume after any event, also within a write and after th
   const { follow, readerOf, until } = await scene(async (ctx, pause) => {
     const say = (text: string) => () => [...text].forEach((letter) => void ctx.emit(letter));
     await Promise.all([ctx.step("x", say("aab")), ctx.step("y", say("ccd"))]);
-    await ctx.step("x", say("ee"));
+    await ctx.step("x", say("ee"), { key: 2 });
     await ctx.step("z", () => (say("ff")(), pause(60_000)));
   });
   const { id, reader } = await follow({ timeout: "5s" });
   assert.deepEqual(reader.values, [..."aabccdee"]);
-  assert.deepEqual(reader.story.slice(6, 7), ["x [turn 2]: e"]);
+  assert.deepEqual(reader.story.slice(6, 7), ["x [key 2]: e"]);
   assert.deepEqual(reader.story.slice(-3), ["z: f", "z: f", "discard z"]);
   const jumpy = readerOf(id);
   while (jumpy.events.at(-1)?.event !== "end") await until(jumpy.read(({ id }) => Boolean(id)));

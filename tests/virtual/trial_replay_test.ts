@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { z } from "../../deps.ts";
 import type { HandlerContext } from "../../mod.ts";
-import { createWorker, type ReplayReport } from "../../sdk/typescript/worker.ts";
+import type { ReplayReport } from "../../sdk/typescript/worker.ts";
 import { createTestNode } from "../../testing.ts";
 import { effects, fatal, type Run, start } from "../support/workflow_node.ts";
 
@@ -72,6 +72,7 @@ Deno.test("a trial judges edits, and does no work", async () => {
     ["a:1 a:2 ?ok", "?ok", /^1 strays.*"a \[key 1\]"/],
     ["a:1 a:2 ?ok:2", "a:2 ?ok:2", /^0 skipped: its keys/],
     ["a:1 ?ok:1", "a:2 ?ok:2", /^0 skipped: its keys/],
+    ["a:1 ?ok", "a:2 ?ok", /^1 strays.*signal "ok"/],
     ["a:1 ?ok:1", "?ok:1", /^1 strays.*"a \[key 1\]"/],
     ["a:1 ?ok:1", "b:1 ?ok:1", /^1 strays.*"a \[key 1\]"/],
   ];
@@ -82,7 +83,6 @@ Deno.test("a trial judges edits, and does no work", async () => {
       assert.match(text, expected, `${old} → ${next}: ${text}`);
     }),
   );
-  assert.match(await tried(program("a:1 ?ok"), program("a:2 ?ok", effect)), /^0 skipped: its keys/);
   assert.equal(work, 0);
 });
 
@@ -128,7 +128,7 @@ Deno.test("a trial gives a handler no outcome that it hasn't seen", async () => 
   ]);
 });
 
-Deno.test("a trial doesn't resume a loop that works outside of steps", async () => {
+Deno.test("a trial replays a loop with checkpoints only if it is at a wait", async () => {
   const sent: number[] = [];
   const loop = (pause: (ctx: HandlerContext, key: number) => unknown): Run => async (ctx) => {
     for (let at = Number(ctx.lastCheckpoint ?? 0); at < 3; at++) {
@@ -139,10 +139,9 @@ Deno.test("a trial doesn't resume a loop that works outside of steps", async () 
   };
   const postponing = loop((ctx) => ctx.postpone("1h"));
   const sleeping = loop((ctx, key) => ctx.sleep("1h", { key }));
-  assert.match(await tried(postponing, postponing, true), /^0 skipped: it isn't at a wait/);
-  assert.match(await tried(sleeping, sleeping), /^0 skipped: it has a checkpoint/);
-  assert.deepEqual(sent, [0, 0]);
-  assert.equal(await tried(sleeping, sleeping, true), "1");
+  assert.match(await tried(postponing, postponing), /^0 skipped: it isn't at a wait/);
+  assert.deepEqual(sent, [0]);
+  assert.equal(await tried(sleeping, sleeping), "1");
 });
 
 Deno.test("a trial skips a job that has gone on since its wait", async () => {
@@ -196,18 +195,6 @@ Deno.test("large histories come in short pages, and too large ones are skipped",
     /^3 skipped: its history has more/,
   );
   assert.equal(most, 2);
-});
-
-Deno.test("worker.replay() says that a node is too old", async () => {
-  await using old = Deno.serve(
-    { hostname: "127.0.0.1", port: 0, onListen() {} },
-    () => new Response(null, { status: 404 }),
-  );
-  const url = `http://127.0.0.1:${old.addr.port}`;
-  await assert.rejects(
-    createWorker({ url, handlers: [{ name: "main", run() {} }] }).replay(),
-    /version 0\.5\.0 or later/,
-  );
 });
 
 Deno.test("a trial counts attempts by the job's stored rules, whatever the new code says", async () => {

@@ -236,9 +236,7 @@ Deno.test("ctx.continueAsNew runs finally but not catch, and passes on every sig
       try {
         if (round === 2) return [await ctx.waitFor("n"), await ctx.waitFor("n"), ctx.attempt];
         seen.push(await ctx.waitFor("n"));
-        void (round === null
-          ? ctx.waitFor("n")
-          : Promise.all([ctx.waitFor("n"), ctx.waitFor("never")]));
+        void ctx.waitFor("n");
         await ctx.sleep("1h");
         return ctx.continueAsNew((round ?? 0) + 1);
       } catch {

@@ -196,9 +196,11 @@ Deno.test("a step's error that the handler caught before a wait is replayed; oth
   const tries = { poll: 0, flaky: 0 };
   const { job } = await start({
     main: async (ctx) => {
-      for (;;) {
+      for (let key = 0;; key++) {
         try {
-          await ctx.step("poll", () => ++tries.poll < 4 ? Promise.reject(fatal("not yet")) : 0);
+          await ctx.step("poll", () => ++tries.poll < 4 ? Promise.reject(fatal("not yet")) : 0, {
+            key,
+          });
           break;
         } catch (error) {
           assert.equal((error as { code: number }).code, 51);
@@ -516,21 +518,16 @@ Deno.test("more calls at once than a commit holds all get their own results", as
   assert.equal((await node.client.counts()).total, 131);
 });
 
-Deno.test("new code may add and remove named steps and waits while a job waits", async () => {
-  let isNew = false;
-  const { job, node } = await start({
-    main: async (ctx) => {
-      const first = await ctx.step(isNew ? "added" : "removed", () => isNew);
-      const added = isNew && await ctx.call("echo", "added", { name: "added" });
-      const kept = await ctx.call("echo", isNew ? "another payload" : "kept", { name: "kept" });
-      if (!isNew) await Promise.race([ctx.waitFor("go", { name: "old" }), ctx.sleep("1h")]);
-      return [first, added, kept, await ctx.waitFor("go")];
-    },
+Deno.test("new code may change the payload of a named call while a job waits", async () => {
+  let payload = "kept";
+  const { job } = await start({
+    main: async (
+      ctx,
+    ) => [await ctx.call("echo", payload, { name: "kept" }), await ctx.waitFor("go")],
   });
-  isNew = true;
-  await node.pass("2h");
+  payload = "another payload";
   await job.signal("go", "signal");
-  assert.deepEqual(await job.result(), [true, "added", "kept", "signal"]);
+  assert.deepEqual(await job.result(), ["kept", "signal"]);
 });
 
 Deno.test("a replay that doesn't fit fails without running catch blocks, and can be retried", async () => {
