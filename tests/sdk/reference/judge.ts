@@ -225,7 +225,9 @@ function disorders(runs: Runs): string[] {
     if (tries.length === 0) return [];
     // An action that never succeeds may be tried again at any later time.
     const done = tries.filter(({ hasFailed }) => !hasFailed);
-    const [from, to] = [done[0] ?? tries.at(-1)!, done.at(-1) ?? tries[0]!];
+    // Work outside of steps is repeated after a loss, and so is a step before it whose error wasn't stored yet.
+    const first = done.find((one) => one === done.at(-1) || !isBare(one) || !mayBeLost(one, runs));
+    const [from, to] = [first ?? tries.at(-1)!, done.at(-1) ?? tries[0]!];
     // A retry after an undo may be cancelled before it tries that action again.
     const isDue = done.length === 0 && runs.real.undone.size > 0 && isCutShort(runs.real);
     const fromMs = isDue ? Infinity : from.atMs;
