@@ -52,7 +52,7 @@ export const REFUSAL_CASES: Record<string, (scene: Scene) => Promise<void>> = {
       const id = await scene.script([say("run")], { retry: { attempts: 1 } });
       await until(
         () =>
-          /upgrade (the|all) nodes/i.test(refusing.errors) &&
+          /is older than .*docs\/upgrades\.md/.test(refusing.errors) &&
           reportsOf(balancer, id, "interrupted").length > 0,
         () => `the refusal in ${refusing.errors}`,
       );
