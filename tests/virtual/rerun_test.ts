@@ -140,7 +140,7 @@ Deno.test("signals come again in their order, each to the wait of its key, and b
   await job.signal("vote", "for b", { key: "b" });
   await job.signal("note", 2);
   await job.signal("note", 3, { idempotencyKey: "third" });
-  await job.signal("vote", "for a");
+  await job.signal("vote", "for a", { key: "a" });
   await pass("1500d");
   await rerun(job, "tax");
   await job.signal("note", 3, { idempotencyKey: "third" });

@@ -189,7 +189,7 @@ Deno.test("a signal with a key goes to the wait with that key, and one without g
   const other = await start();
   await worker.report(other.attempt, { kind: "waiting", known: 0, begin, awaited });
   const { warnings } = await ask<Json>(`POST /job/${other.id}/signal/approval`, 4);
-  assert.match(String(warnings), /waits for 2 signals "approval" with different keys/);
+  assert.match(String(warnings), /no wait takes the signal "approval" without a key/);
 });
 
 Deno.test("a call is stored with a hash of its payload, whatever its library compares", async () => {
