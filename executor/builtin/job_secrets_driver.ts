@@ -40,7 +40,7 @@ export class JobSecrets {
     private readonly store: SecretStore,
   ) {}
 
-  /** The secrets for an attempt; `queue`: its job's, undefined when the job's owner did not send it. */
+  /** The secrets for an attempt; `queue`: its job's, without which it gets none. */
   of(queue: string | undefined): AttemptSecrets {
     return new AttemptSecrets(this.named, { secrets: new Secrets(this.store), queue });
   }
@@ -102,14 +102,7 @@ export class AttemptSecrets {
       );
     }
     const queue = this.#queue;
-    if (queue === undefined) {
-      throw new SecretRefusedError(
-        "the node that owns this job runs a version without support for secrets: upgrade " +
-          "every node",
-        true,
-      );
-    }
-    if (!covers(secret.namespaces, queue)) {
+    if (queue === undefined || !covers(secret.namespaces, queue)) {
       throw new SecretRefusedError(
         `the secret ${name} is not available to jobs in the queue ${queue}: check ` +
           `secrets.${name}.namespaces in the nodes' configuration`,

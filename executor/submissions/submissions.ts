@@ -46,7 +46,7 @@ import { utf8Bytes } from "../../runtime/json/text.ts";
 interface AttemptSubmissions extends Omit<CallOrigin, "submitter"> {
   readonly submitter: SubmissionScope | undefined;
   readonly permissions: PermissionSet | null;
-  /** Calls outside of steps. Those that come through a node up to 0.4.0 have no `number`. */
+  /** Calls outside of steps. Those that versions up to 0.4.0 stored or sent have no `number`. */
   calls: number;
   actors: number;
   bytes: number;
@@ -170,10 +170,7 @@ export class Submissions {
   #read(attempt: AttemptSubmissions, call: JobRequestCall, unmetered = false): Submission {
     const { submitter } = attempt;
     if (this.read === undefined || submitter === undefined) {
-      throw new SubmissionRefused(
-        "the node that owns this job runs a version without support for ctx.submit: upgrade " +
-          "every node, then retry the job",
-      );
+      throw new SubmissionRefused("this attempt can't submit jobs");
     }
     if (call.step === undefined) attempt.calls++;
     const count = call.number ?? attempt.calls;

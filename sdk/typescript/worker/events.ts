@@ -227,7 +227,7 @@ function failureIn(
   return { name: "TimeoutError", message };
 }
 
-/** For a node of 0.3.0, whose verdict doesn't tell. */
+/** For a verdict without a `state`. */
 function mayRetry(end: End, { attempt, maxAttempts = attempt }: Attempt): boolean {
   return attempt < maxAttempts && (end.kind !== "failed" || end.retryable);
 }

@@ -97,7 +97,7 @@ class BusyNode {
       post({ kind: "holding" });
       await this.#released.promise;
     }
-    const job = { name: "work", queue: "q", payload: "null", attempt: 1, fence: 1 };
+    const job = { name: "work", queue: "q", payload: "null", attempt: 1, fence: 1, revision: 7 };
     return tokens.map((token) => ({ ...job, token, jobId: token, scheduledForMs: 0 }));
   }
 }
