@@ -54,7 +54,7 @@ Deno.test("a refusal names its cause, and is retried only if that can help", asy
       /not available to jobs in the queue orrery/,
       false,
     ],
-    [there, undefined, named("stripe"), API, /upgrade every node/, true],
+    [there, undefined, named("stripe"), API, /not available to jobs/, false],
     [
       there,
       "billing",

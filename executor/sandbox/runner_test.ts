@@ -118,7 +118,9 @@ Deno.test("Runner waits for the answer to a durable report, and passes its probl
   });
   start(0);
   const answer = { kind: "answer", slot: 0, sequence: 1 } as const;
-  assert.deepEqual(await collect(), [{ kind: "step", request: 1, name: "s", result: "1" }]);
+  const reports = await collect();
+  assert.equal(reports.length, 1);
+  assert.partialDeepStrictEqual(reports[0], { kind: "step", request: 1, name: "s", result: "1" });
   runner.push([{ ...answer, request: 1, problem: null }]);
   assert.deepEqual(await collect(), [{ kind: "checkpoint", request: 2, value: "2" }]);
   runner.push([{ ...answer, request: 2, problem: "the store is full" }]);

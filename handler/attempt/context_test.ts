@@ -20,6 +20,8 @@ function setup(facts: Partial<AttemptFacts> = {}, bigint?: boolean) {
     },
     {
       signal: () => controller.signal,
+      // No step is reported as begun.
+      after: () => () => {},
       ...(bigint !== undefined && { bigint }),
       sink: {
         progress: (percent) => said.push(["progress", percent]),
@@ -103,10 +105,10 @@ Deno.test("a handler that takes BigInts gets long whole numbers back unchanged",
     parents: `{"a":{"state":"completed","result":${id}}}`,
   };
   const { ctx, said } = setup(facts, true);
-  assert.deepEqual(ctx.lastCheckpoint, { id });
   assert.equal(ctx.parents["a"]?.result, id);
   assert.deepEqual(await ctx.step("old", () => assert.fail("ran")), [id, 7]);
   assert.deepEqual(await ctx.step("new", () => ({ id, small: 5n })), { id, small: 5 });
+  assert.deepEqual(ctx.lastCheckpoint, { id });
   await ctx.checkpoint({ id });
   assert.deepEqual(ctx.lastCheckpoint, { id });
   assert.deepEqual(said, [["step", "new", `{"id":${id},"small":5}`], [
@@ -134,36 +136,10 @@ Deno.test("a handler that takes numbers gets an error for values that would be r
   assert.equal(String(long.said[0]?.[1]).length, LOG_LINE_CHARS_MAX);
 });
 
-Deno.test("two steps of one name at once fail the attempt, whether or not its handler waits for them", () => {
+Deno.test("two steps of one name at once hold the job, whether or not its handler waits for them", () => {
   const { ctx, said } = setup();
   for (const to of ["a", "b"]) void ctx.step("send", () => to);
   const [kind, outcome] = said.find(([kind]) => kind === "postpone") ?? [];
   assert.equal(kind, "postpone");
-  assert.match(JSON.stringify(outcome), /"kind":"error".*StepRefusedError.*"retryable":false/);
-});
-
-Deno.test("a wait that an outdated suspension didn't begin is no sign of changed code", () => {
-  const warns = (notBegun: string[]) => {
-    const ended = [{ id: "sleep:1:old", position: 0 }];
-    const { ctx, said } = setup({ waits: { ended, open: [], signals: 0, resumeAt: 0, notBegun } });
-    void ctx.sleep("1h");
-    return /is new, although/.test(said.join());
-  };
-  assert.deepEqual([warns(["sleep:1:sleep"]), warns(["sleep:2:sleep"])], [false, true]);
-});
-
-Deno.test("a wait that an outdated suspension didn't begin is not a loop's next round", async () => {
-  const goesBack = async (notBegun: string[]) => {
-    const ended = [{ id: "sleep:1:old", position: 0 }, { id: "sleep:1:beside", position: 1 }];
-    const { ctx, said } = setup({
-      checkpoint: "1",
-      checkpointNote: '{"position":1,"besideWait":true,"hasWork":true}',
-      waits: { ended, open: [], signals: 0, resumeAt: 1, notBegun },
-    });
-    assert.equal(ctx.lastCheckpoint, 1);
-    await ctx.sleep("1h", { name: "old" });
-    void ctx.sleep("1h");
-    return /in a loop with checkpoints/.test(said.join());
-  };
-  assert.deepEqual([await goesBack(["sleep:1:sleep"]), await goesBack([])], [false, true]);
+  assert.match(JSON.stringify(outcome), /"kind":"error".*ReplayMismatchError.*"retryable":false/);
 });

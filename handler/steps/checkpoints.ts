@@ -11,7 +11,7 @@ import { skippedSubmission } from "../replay/mismatches.ts";
 import { never } from "../waits/watched.ts";
 import type { StepHost } from "./parts.ts";
 import type { Steps } from "./steps.ts";
-import { StoredBatches } from "./stored_batches.ts";
+import { type Note, StoredBatches } from "./stored_batches.ts";
 
 /** What checkpoints need of the rest of their attempt. */
 export interface CheckpointHost extends Pick<StepHost, "guard" | "hold"> {
@@ -23,14 +23,6 @@ export interface CheckpointParts {
   readonly host: CheckpointHost;
   readonly sink: Pick<ReportSink, "checkpoint">;
   readonly bigint: BigIntChoice;
-}
-
-/** What is stored with a checkpoint. */
-export interface Note {
-  /** The length of the history at the checkpoint. */
-  readonly position?: number;
-  /** See {@link StoredBatches.keys}. */
-  readonly submitted?: readonly number[] | undefined;
 }
 
 export class Checkpoints {

@@ -15,10 +15,10 @@ import type { Warn } from "../replay/warnings.ts";
 import type { Listeners } from "../waits/watched.ts";
 import type { ValueLimit } from "../attempt/json.ts";
 import type { BegunSteps } from "./begun.ts";
-import type { Checkpoints } from "./checkpoints.ts";
 import type { Emitter } from "./emitter.ts";
 import type { RunningParts } from "./running.ts";
 import type { StepScope } from "./scope.ts";
+import type { StoredBatches } from "./stored_batches.ts";
 
 /** The sleep between two tries of a step. `listeners` are those of the step's promise. */
 export interface Backoff {
@@ -33,7 +33,10 @@ export interface Backoff {
 /** What steps need of the rest of their attempt. */
 export interface StepHost
   extends ValueLimit, Pick<RunningParts, "graceMs" | "timeLeftMs" | "neighbours"> {
-  readonly checkpoints: Pick<Checkpoints, "batches" | "hasResumed">;
+  readonly checkpoints: {
+    readonly batches: StoredBatches | undefined;
+    readonly hasResumed: boolean;
+  };
   readonly warn: Warn;
   readonly status: StatusReports;
   readonly guard: ReplayGuard;

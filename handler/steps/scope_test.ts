@@ -8,7 +8,7 @@ Deno.test("a step that is still running gets the timeout of the step around it",
     const timer = clock.after(ms, run);
     return () => timer.cancel();
   };
-  const place = { owner: {}, turn: 1, tries: 1 };
+  const place = { owner: {}, turn: 1, tries: 1, order: { after: "" } };
   const outer = new StepScope({ ...place, name: "import", outer: undefined });
   const inner = new StepScope({ ...place, name: "page", outer });
   const result = outer.within({ ms: 1_000, after, onTimeout() {} }, () => new Promise(() => {}));

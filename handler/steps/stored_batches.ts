@@ -13,8 +13,15 @@ import { isBatch } from "../../actors/job/attempt/waits.ts";
 import type { JobRequestCall } from "../../actors/job/submitting/submit_call.ts";
 import { JSON } from "../attempt/primordials.ts";
 import { repeatedSubmission, type ReplayMismatchError } from "../replay/mismatches.ts";
-import type { Note } from "./checkpoints.ts";
 import { isOver, type StoredTry } from "./step_history.ts";
+
+/** What is stored with a checkpoint. */
+export interface Note {
+  /** The length of the history at the checkpoint. */
+  readonly position?: number;
+  /** See {@link StoredBatches.keys}. */
+  readonly submitted?: readonly number[] | undefined;
+}
 
 interface Replay {
   /** The handler has read a stored checkpoint, so the places of its calls say nothing. */

@@ -32,7 +32,7 @@ Deno.test("a job submitted in a step survives retries and postponements, beside 
     ids.push(await ctx.step("send", () => ctx.submit("child", "b")));
     if (once("throw")) throw new Error("once");
     ids.push(await ctx.submit("child", "c"));
-    ids.push(await ctx.step("send", () => ctx.submit("child", "d", { id: "own" })));
+    ids.push(await ctx.step("send again", () => ctx.submit("child", "d", { id: "own" })));
     await ctx.step("no await", () => void ctx.submit("child", "e", { unique: { key: "e" } }));
     if (once("postpone")) ctx.postpone("1h");
     return [...ids, await ctx.submit("child", "f")];
@@ -64,7 +64,9 @@ Deno.test("inner steps of one name keep their results and submissions when an ou
       ids.push(
         await ctx.step(`outer ${item}`, async () => {
           await ctx.submit("child", `${item} outer`);
-          const id = await ctx.step("inner", () => ctx.submit("child", `${item} inner`));
+          const id = await ctx.step("inner", () => ctx.submit("child", `${item} inner`), {
+            key: item,
+          });
           if (item === "b" && once()) throw new Error("between inner and outer");
           return id;
         }),
@@ -89,9 +91,11 @@ Deno.test("a step that catches an inner step's error keeps what that one submitt
 
 Deno.test("a step's submissions count even if the next attempt doesn't reach the step, or repeats their key", async () => {
   const { children } = await start(async (ctx) => {
-    if (ctx.lastCheckpoint !== null) return await ctx.submit("child", "b", { key: "b" });
-    await ctx.step("a", () => ctx.submit("child", "a"));
-    await ctx.step("b", () => ctx.submit("child", "b", { key: "b" }));
+    if (ctx.lastCheckpoint !== null) {
+      return await ctx.step("again", () => ctx.submit("child", "b", { key: "b" }), { key: 2 });
+    }
+    await ctx.step("a", () => ctx.submit("child", "a"), { key: 1 });
+    await ctx.step("b", () => ctx.submit("child", "b", { key: "b" }), { key: 1 });
     await ctx.checkpoint(true);
     ctx.postpone("3d");
   });

@@ -83,7 +83,8 @@ Deno.test("flows, submissions of handlers and postponements work as on a node", 
         await ctx.checkpoint("seen");
         ctx.postpone("3d");
       }
-      return await ctx.submit("echo", "after", { id: "after", delay: "1d" });
+      const submit = () => ctx.submit("echo", "after", { id: "after", delay: "1d" });
+      return await ctx.step("submit", submit, { key: 1 });
     },
   });
   const node = createTestNode({ handlers: [sum, later], now: "2027-01-01T00:00:00Z" });

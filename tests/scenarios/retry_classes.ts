@@ -18,7 +18,7 @@ export async function assertRetriesByClass(
     })
   );
   await Promise.all(cases);
-  const retry = { attempts: 3, base: 1 };
+  const retry = { attempts: 3, base: 1, inherit: false };
   const own = await client.submit(name, { error: "declined", where: "handler" }, { retry });
-  assert.equal((await own.ended()).attempt, 3, "a job's own rules replace the classes");
+  assert.equal((await own.ended()).attempt, 3, "rules with `inherit: false` replace the classes");
 }

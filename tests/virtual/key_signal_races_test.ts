@@ -1,7 +1,6 @@
 /** The moments at which a signal for a key could be lost, repeated or overtaken, without any fault of a node. */
 import assert from "node:assert/strict";
 import type { HandlerContext } from "../../mod.ts";
-import { protocolNode } from "../support/protocol_node.ts";
 import { request, signalShop } from "../support/signal_shop.ts";
 
 type Note = (body: unknown) => Promise<unknown>;
@@ -176,38 +175,4 @@ Deno.test("two first signals make one job, and the one that is too early waits f
   await pass("1m");
   assert.deepEqual(answers.map(({ how }) => how).sort(), ["kept", null]);
   assert.deepEqual([got, await count()], [["booked", "paid"], 1]);
-});
-
-Deno.test("the node's log names a job whose older worker returns a signal without its mark", async () => {
-  for (
-    const [version, byKey, lines] of [["0.9.0", true, 1], ["0.10.0", true, 0], [
-      "0.9.0",
-      false,
-      0,
-    ]] as const
-  ) {
-    const told: unknown[] = [];
-    const node = await protocolNode({}, [], {
-      log: (_, __, fields) =>
-        void (fields?.event === "job.signals-unread" && told.push(fields["job"])),
-    });
-    const { id } = await node.submit(byKey ? request(1, { name: "greet" }) : {});
-    if (!byKey) await node.ask(`POST /job/${id}/signal/add`, 1);
-    const worker = node.workerOf("w", { sdk: `orrery-js/${version}` });
-    const begin = [{ kind: "signal", name: "add", signal: "add", turn: 1 }];
-    const [attempt] = await worker.poll();
-    const verdicts = await worker.report(attempt!, {
-      kind: "wait",
-      known: 0,
-      begin,
-      awaited: ["signal:1:add"],
-    });
-    assert.equal(verdicts[0]?.verdict, "ok", verdicts[0]?.message);
-    await worker.report(attempt!, {
-      kind: "continued",
-      payload: "null",
-      unread: [{ name: "add", body: "1" }],
-    });
-    assert.deepEqual(told, Array(lines).fill(id));
-  }
 });

@@ -48,7 +48,7 @@ export const SIGNAL_NAME_RULE =
 /** The name of the steps in which `ctx.patched` stores its answers, each with its id as the key. */
 export const PATCH = "patched";
 /** The name of those that store the jobs which were submitted before a checkpoint, each with a number as the key. */
-export const SUBMITTED = "submitted before checkpoint";
+const SUBMITTED = "submitted before checkpoint";
 
 /** Tells whether a library has stored this step for itself. It stands for no work. */
 export function isMarker(step: string): boolean {

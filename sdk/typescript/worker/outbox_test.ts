@@ -58,6 +58,6 @@ Deno.test("the reports of a forgotten attempt are not sent", () => {
 });
 
 Deno.test("a report that is larger than any request is refused without being sent", () => {
-  const { verdicts, take } = outboxWith([10, 2_000_000, 10]);
+  const { verdicts, take } = outboxWith([10, 4_000_000, 10]);
   assert.deepEqual([take(), verdicts], [[1, 3], ["2 refused"]]);
 });
