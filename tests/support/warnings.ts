@@ -5,9 +5,6 @@
 import { type Client, createClient } from "../../sdk/typescript/client.ts";
 import type { NodeProcess } from "./node_process.ts";
 
-/** The values of `defaults` with which the examples must be free of warnings. */
-export const WITH_AND_WITHOUT = [undefined, "0.10"] as const;
-
 /** The events about a program. The others are about the machine, which may be busy. */
 const OF_PROGRAMS = /^(config|job|handler|worker|queue|schedule|flow)/;
 
