@@ -21,7 +21,6 @@ export const LOG_EVENTS: Readonly<Record<string, Readonly<Record<string, string>
       "A bug in Orrery made an operation fail, and the node goes on. This is logged at most " +
       "every 10 s.",
     "config.warning": "The configuration has a possible mistake.",
-    "config.deferred": "A setting has no effect until all nodes are [upgraded](../upgrades.md).",
     "limit.reached":
       "A [limit of the node](capacity.md) slows work down. `orrery.limit` names the limit.",
     "request.failed": "A request to the API failed unexpectedly.",

@@ -62,7 +62,7 @@ function heldModel() {
 
 Deno.test("the example's page ends with the stored answer", { ignore }, async (test) => {
   await using stack = new AsyncDisposableStack();
-  const rig = stack.use(await ClusterRig.start(["a", "b"], { config: { defaults: "0.10" } }));
+  const rig = stack.use(await ClusterRig.start(["a", "b"]));
   await rig.untilBalanced();
   // This node has the job, and until it dies all connections of the page and the worker.
   const [doomed, survivor] = [rig.nodes[0]!, rig.nodes[1]!];

@@ -39,7 +39,7 @@ function cardOf(page: Page, name: string) {
 Deno.test("the example agent in a browser", { ignore: PROGRAM === undefined }, async (test) => {
   await using stack = new AsyncDisposableStack();
   const workspace = stack.use(await Workspace.create());
-  const node = await workspace.start({ args: ["--defaults", "0.10"] });
+  const node = await workspace.start();
   const client = createClient({ url: node.url });
 
   const requests: MockRequest[] = [];

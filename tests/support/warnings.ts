@@ -8,10 +8,6 @@ import type { NodeProcess } from "./node_process.ts";
 /** The events about a program. The others are about the machine, which may be busy. */
 const OF_PROGRAMS = /^(config|job|handler|worker|queue|schedule|flow)/;
 
-export function flagsOf(defaults: string | undefined): string[] {
-  return defaults === undefined ? [] : ["--defaults", defaults];
-}
-
 /** The lines in the logs of all jobs, except those that match `own`, which the handlers write themselves. */
 export async function linesOfJobs(
   client: Pick<Client, "job" | "jobs">,

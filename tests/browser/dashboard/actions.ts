@@ -59,7 +59,7 @@ async function acts({ page, complaints, url, client }: Visit): Promise<void> {
   await page.getByLabel("Rate limit", { exact: true }).fill("90 per minute");
   await page.getByLabel("Keep order").check();
   await page.getByRole("button", { name: "Set" }).click();
-  await page.getByText("Per tenant: in order", { exact: true }).waitFor();
+  await page.getByText("Per tenant: in order, with its children", { exact: true }).waitFor();
   await page.getByText("of 90 per minute").waitFor();
   await page.getByText("0 of 7 at once", { exact: true }).waitFor();
   await page.goto(`${url}/#/jobs?state=scheduled&queue=default`);

@@ -39,12 +39,12 @@ export const TENANT_STEPS: Record<string, Step> = {
   },
 
   async "the editor lets children inherit their tenant"({ page, url, client }) {
-    await client.queue("default", { concurrency: 5 });
+    await client.queue("default", { perKey: { concurrency: 5, inherit: false } });
     await page.goto(`${url}/#/queues`);
     await page.getByRole("button", { name: "Limits of default" }).click();
     await page.getByLabel("Children inherit the tenant").check();
     await page.getByRole("button", { name: "Set" }).click();
-    await page.getByText("Per tenant: with its children", { exact: true }).waitFor();
+    await page.getByText("Per tenant: 5 at once, with its children", { exact: true }).waitFor();
     for (const id of ["one", "two"]) {
       await client.submit({ name: "family", id, concurrencyKey: id });
       await client.reach(id, "completed");
