@@ -20,7 +20,7 @@ func TestAttemptsBeyondALoweredConcurrencyAreGivenBack(t *testing.T) {
 	sent := worker.openPoll(0)
 	worker.resize(1)
 	worker.closePoll(sent, &workAnswer{Attempts: []*assignment{
-		{Token: "a", Name: "test", Payload: "null"}, {Token: "b", Name: "test", Payload: "null"},
+		{Token: "a", Name: "test", Payload: "null", Revision: revision}, {Token: "b", Name: "test", Payload: "null", Revision: revision},
 	}}, time.Now())
 	worker.mu.Unlock()
 	end := node.expect("interrupted")
