@@ -122,7 +122,12 @@ Deno.test("Runner waits for the answer to a durable report, and passes its probl
   assert.equal(reports.length, 1);
   assert.partialDeepStrictEqual(reports[0], { kind: "step", request: 1, name: "s", result: "1" });
   runner.push([{ ...answer, request: 1, problem: null }]);
-  assert.deepEqual(await collect(), [{ kind: "checkpoint", request: 2, value: "2" }]);
+  assert.deepEqual(await collect(), [{
+    kind: "checkpoint",
+    request: 2,
+    value: "2",
+    note: '{"position":1}',
+  }]);
   runner.push([{ ...answer, request: 2, problem: "the store is full" }]);
   const outcome = outcomeOf(await collect());
   assert.match(JSON.stringify(outcome), /checkpoint could not be saved: the store is full/);

@@ -15,7 +15,9 @@ function keyOf({ job = "order-1", name = "charge", turn = 1, tries = 1 } = {}): 
     hold: (error) => assert.fail(error),
     judgeSaving: () => {},
   });
-  return steps.of(new StepScope({ owner: {}, outer: undefined, name, turn, tries })).idempotencyKey;
+  return steps.of(
+    new StepScope({ owner: {}, outer: undefined, name, turn, tries, order: { after: "" } }),
+  ).idempotencyKey;
 }
 
 Deno.test("a step's idempotency key differs between jobs, names and uses, but not between tries", () => {
