@@ -19,7 +19,7 @@ def pay_each(ctx: orrery.Context, payday: Payday) -> list[tuple[str, str]]:
         ctx.call("echo", dict.fromkeys(own))
     pairs = []
     for customer in payday.customers - {"nobody"}:
-        pairs.append((customer, ctx.step("pay", str, customer)))
+        pairs.append((customer, ctx.step(f"pay {len(pairs)}", str, customer)))
         if len(pairs) == 6:
             ctx.wait_for("go")
     return pairs

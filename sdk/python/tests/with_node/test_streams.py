@@ -59,13 +59,13 @@ def test_the_chunks_of_failed_tries_are_taken_back(rig: Rig, effects: Effects) -
         await ctx.step("ask", emitting(ctx, "a", "a", None), key=7)
         await ctx.sleep("1ms")
         await ctx.step("answer", answer, retry=QUICKLY)
-        await ctx.step("answer", emitting(ctx, {"n": 2**70}))
+        await ctx.step("answer", emitting(ctx, {"n": 2**70}), key=2)
 
     job = rig.start(run)
     expected = [
         *[("ask [key 7]", value) for value in ("a", "a", None)],
         *[("answer", 0), "discard answer", ("answer", 1)],
-        *[("answer [turn 2]", {"n": 2**70}), "completed"],
+        *[("answer [key 2]", {"n": 2**70}), "completed"],
     ]
     events = [event for event in job.stream() if event.type != "job"]
     assert told(events) == expected
