@@ -223,7 +223,7 @@ async function spacesStarts(user: User): Promise<void> {
   const { rate, perKey, keys } = await user.stored("/queue/mail");
   assert.deepEqual([rate, perKey, keys], [
     { limit: 10, per: "second", burst: 1 },
-    { concurrency: null, rate: { limit: 5, per: "second", burst: 2 } },
+    { concurrency: null, rate: { limit: 5, per: "second", burst: 2 }, inherit: true },
     { acme: { concurrency: 66, rate: { limit: 1_000, per: "minute", burst: 3 } } },
   ]);
   await edit("Limits of mail", { Weight: "", Concurrency: "78" });
