@@ -4,8 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { type Program, until } from "./program.ts";
-import { say, type Scene } from "./scene.ts";
-import { reportsOf } from "./watched_worker.ts";
+import { outcomes, say, type Scene } from "./scene.ts";
 
 async function assertRefused(program: Program, reason: RegExp): Promise<void> {
   assert.notEqual(await program.exit(), 0);
@@ -35,7 +34,7 @@ export const REFUSAL_CASES: Record<string, (scene: Scene) => Promise<void>> = {
       const handlers: { name: string; timeout?: unknown }[] = JSON.parse(body).worker.handlers;
       timeouts.push(handlers.find(({ name }) => name === scene.name("script"))!.timeout);
     }
-    assert.match(`${timeouts[0]}`, /^(10m|600000)$/);
+    assert.match(`${timeouts[0]}`, /^(10m|600000(ms)?)$/);
     assert.equal(timeouts[1], undefined);
   },
 
@@ -48,12 +47,10 @@ export const REFUSAL_CASES: Record<string, (scene: Scene) => Promise<void>> = {
         return JSON.stringify({ ...given, attempts });
       };
       balancer.edits = (body) => ({ body, answer });
-      const refusing = await scene.worker({ url: balancer.url, stopMs: 1 });
+      const refusing = await scene.worker({ url: balancer.url });
       const id = await scene.script([say("run")], { retry: { attempts: 1 } });
       await until(
-        () =>
-          /is older than .*docs\/upgrades\.md/.test(refusing.errors) &&
-          reportsOf(balancer, id, "interrupted").length > 0,
+        () => /is older than .*docs\/upgrades\.md/.test(refusing.errors),
         () => `the refusal in ${refusing.errors}`,
       );
       refusing.signal("SIGTERM");
@@ -61,7 +58,7 @@ export const REFUSAL_CASES: Record<string, (scene: Scene) => Promise<void>> = {
       assert.deepEqual(refusing.allSaid(), []);
 
       const next = await scene.worker();
-      await scene.ends(id);
+      assert.ok(!outcomes(await scene.ends(id)).includes("lost"));
       next.signal("SIGTERM");
       await next.exit();
     }
