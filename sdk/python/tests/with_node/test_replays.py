@@ -37,7 +37,7 @@ def test_a_retry_of_a_loop_with_a_checkpoint_skips_nothing(rig: Rig, effects: Ef
     async def run(ctx: orrery.AsyncContext, _: None) -> Any:
         start = ctx.last_checkpoint
         for at in range(start or 0, 4):
-            await ctx.step("send", effects.do, at, fails=at == 2, key=at)
+            await ctx.step("send", effects.do, at, at == 2, key=at)
             await ctx.checkpoint(at + 1)
         return start
 

@@ -36,7 +36,7 @@ def test_a_step_that_is_awaited_after_a_wait_is_retried(rig: Rig, effects: Effec
 def test_a_step_is_retried_before_a_finally_that_waits(rig: Rig, effects: Effects) -> None:
     async def run(ctx: orrery.AsyncContext, _: None) -> Any:
         try:
-            return await ctx.step("work", effects.do, "work", fails=2, retry=QUICKLY)
+            return await ctx.step("work", effects.do, "work", 2, retry=QUICKLY)
         finally:
             await ctx.call("echo", "unlock")
 
