@@ -86,7 +86,7 @@ function basicServices(options: ServicesOptions): NodeServices {
       workers: options.workers,
       isMissing,
     }),
-    replays: new ReplayService(system, options.submissions.check, options.config),
+    replays: new ReplayService(system, options.submissions.check),
     schedules: options.declarations.schedules(createScheduleService({
       system,
       clock,

@@ -224,12 +224,7 @@ export function adopted(
   if (worker !== undefined) {
     // The worker has the fence already.
     const order = withoutInput(
-      orderOf(job, running, {
-        id: context.id,
-        fence: 0,
-        beginByMs: undefined,
-        settings: terms.settings,
-      }),
+      orderOf(job, running, { id: context.id, fence: 0, beginByMs: undefined }),
     );
     return { ...unchanged(job), effects: [{ kind: "take-over", order, worker, startedAtMs }] };
   }

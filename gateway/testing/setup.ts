@@ -137,7 +137,7 @@ export function fakeServices(
     }),
     replays: new ReplayService(flowSystem, () => {
       throw new Error("this gateway reads no submissions of handlers");
-    }, PLAIN_SETTINGS),
+    }),
     records: createRecordService(flowSystem, () => Promise.resolve()),
     replayWarnings: () => Promise.resolve([]),
     jobs,

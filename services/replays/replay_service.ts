@@ -31,7 +31,6 @@ import type { JobRecord } from "../jobs/requests.ts";
 import type { JobService } from "../jobs/service.ts";
 import { VALUE_BYTES_MAX } from "../../actors/job/value_limit.ts";
 import { rewind } from "./rewind.ts";
-import type { NodeSettings } from "../../actors/node_settings.ts";
 
 /** In the order in which a job that wakes meanwhile passes through them. A held one ends where it began. */
 const STATES = ["retrying", "scheduled", "pending", "running", "retrying"] as const;
@@ -55,7 +54,6 @@ export class ReplayService {
   constructor(
     private readonly system: Pick<ActorSystem, "journal" | "read">,
     private readonly check: ReadSubmission,
-    private readonly settings: NodeSettings,
   ) {
     this.#histories = new HistoryReader(system);
   }
@@ -124,7 +122,6 @@ export class ReplayService {
       id,
       fence: 0,
       beginByMs: undefined,
-      settings: this.settings,
     });
     const lines: JournalLine[] = [];
     let fits = true;

@@ -1,7 +1,5 @@
 /** What a node says about requests and calls that are probably not meant as they are written. */
 import assert from "node:assert/strict";
-import { defineJob } from "../../mod.ts";
-import { createTestNode } from "../../testing.ts";
 import { type Json, only, protocolNode } from "../support/protocol_node.ts";
 import { start } from "../support/workflow_node.ts";
 

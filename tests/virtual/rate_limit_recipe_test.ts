@@ -3,7 +3,6 @@ import assert from "node:assert/strict";
 import type { JobDefinition } from "../../mod.ts";
 import type { Job } from "../../sdk/typescript/client/api_types.ts";
 import { ManualExamples } from "../support/manual_examples.ts";
-import { only } from "../support/protocol_node.ts";
 import { virtualNode } from "../support/virtual_node.ts";
 
 const PERIOD_MS = 60_000;
