@@ -264,15 +264,8 @@ Deno.test("a job's log says when a replay may have changed the order of its call
   assert.deepEqual((await linesOf([...apart, {}])).lines, []);
 });
 
-Deno.test("an item that blocks its inherited key for its wait is announced", async () => {
-  const { client, send } = await scene("0.10");
-  await client.queues.put("default", { perKey: { ordered: true, inherit: true } });
-  await send([{ name: "upsert", payload: "v1" }], KEY);
-  assert.match(only(await linesOfJobs(client)), /later jobs wait for them until .*their list/);
-});
-
 Deno.test("the calls of a full attempt keep their order, also with an inherited key", async () => {
-  const { client, send, outcome } = await scene("0.8");
+  const { client, send, outcome } = await scene();
   await client.queues.put("default", { perKey: { ordered: true, inherit: true } });
   const calls = Array.from({ length: SUBMITTED_ACTORS_MAX }, (_, at) => ({
     name: at < SUBMITTED_ACTORS_MAX / 2 ? "remove" : "upsert",
@@ -307,8 +300,8 @@ Deno.test("a list stays open for a cancelled job, and for one of another key or 
   assert.deepEqual(await outcome(), ["remove", "remove", ["v1", "v2"]]);
 });
 
-Deno.test("an item that names its key joins no list that runs without a place", async () => {
-  const { node, client, submit, send, outcome } = await scene("0.9");
+Deno.test("an item that names its key joins no list that takes its place later", async () => {
+  const { node, client, submit, send, outcome } = await scene();
   await client.queues.put("default", { perKey: { ordered: true, inherit: true } });
   await submit(remove({ delay: "10m" }));
   await send([{ name: "upsert", payload: "inherited", queue: "default" }], {
@@ -317,7 +310,7 @@ Deno.test("an item that names its key joins no list that runs without a place", 
   });
   await node.pass("1s");
   await submit(upsert("named"));
-  assert.deepEqual(await outcome(), [["inherited"], "remove", ["named"]]);
+  assert.deepEqual(await outcome(), ["remove", ["named"], ["inherited"]]);
   assert.ok((await linesOfJobs(client)).some((line) => /closed.*has inherited/.test(line)));
 });
 
