@@ -39,8 +39,11 @@ Deno.test("mediaType() takes a type with its usual parameters", () => {
 Deno.test("BodyReader.bytes() reads bodies of declared and of unknown length", async () => {
   const { bodies } = setup();
   const bytes = new TextEncoder().encode("é1");
-  assert.deepEqual(await bodies.bytes(post("é1"), 100), bytes);
-  assert.deepEqual(await bodies.bytes(post("é1", { "content-length": "3" }), 100), bytes);
+  for (const request of [post("é1"), post("é1", { "content-length": "3" })]) {
+    const read = await bodies.bytes(request, 100);
+    assert.ok(read instanceof Uint8Array);
+    assert.deepEqual([...read], [...bytes]);
+  }
 });
 
 Deno.test("BodyReader.bytes() tells that a body is missing, declared as empty or not at all", async () => {

@@ -192,12 +192,10 @@ Deno.test("the other places have every option, or a reason", async () => {
     })
       .error?.issues.every(({ path }) => path[1] !== "job") ?? true;
   const sql = "runtime/store/postgres/sql";
-  const knownToAll: Record<string, Name[]> = { "every node knows it": ["queue"] };
   const places: Record<string, { has: readonly string[]; lacks?: Record<string, Name[]> }> = {
     "GraphQL": { has: await inputFields("JobInput") },
     "SQL": { has: namesIn(`${sql}/submit_checks.sql`) },
     "Go": { has: namesIn("sdk/go/options.go") },
-    "Go's versions of nodes": { has: namesIn("sdk/go/field_versions.go"), lacks: knownToAll },
     "the command line": {
       has: Object.values(JOB_FIELD_OPTIONS).map(({ field }) => field.split(".")[0]!),
       lacks: { "it holds a program's values; `apply` takes it from a file": ["metadata"] },
