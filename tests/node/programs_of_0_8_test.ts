@@ -12,7 +12,7 @@ const INVOICE = { invoice: "i-7", cents: 4200 };
 class Dunning {
   async run(ctx: HandlerContext, payload: unknown): Promise<unknown> {
     for (const key of [1, 2]) await ctx.step("remind", () => null, { key });
-    await ctx.waitFor("paid", { key: JSON.stringify(payload).replace(/\W/g, "_") });
+    await ctx.waitFor("paid", { name: JSON.stringify(payload) });
     return payload;
   }
 }
