@@ -115,7 +115,7 @@ nodeSuite("jobs that wait", { handlers: ["workflow"], config: { node: { slots: 1
     stack.adopt(console.warn, (warn) => void (console.warn = warn));
     console.warn = (text) => warnings.push(text);
     await job.signal("approval", 1);
-    assert.match(warnings.join(), /was accepted, but the job waits for 2 signals/);
+    assert.match(warnings.join(), /was accepted, but no wait takes .* the keys must be equal/);
     assert.equal(await job.result(), 1);
   },
 

@@ -53,7 +53,7 @@ Deno.test("the command line finds and cancels by a unique key", async () => {
 Deno.test("a node without these routes is not taken to have no such job", async () => {
   const problem = { type: "urn:orrery:not-found", title: "Not found", status: 404, detail: "no" };
   const fetch = () => Promise.resolve(Response.json(problem, { status: 404 }));
-  await assert.rejects(createClient({ url: "http://old", fetch }).findUnique("k"), /0\.6\.0/);
+  await assert.rejects(createClient({ url: "http://old", fetch }).findUnique("k"), { status: 404 });
 });
 
 Deno.test("a job has both an id and a unique key, and either refuses another job", async () => {
