@@ -463,10 +463,5 @@ export async function doesTasks(
     if (!await test.step(name, () => task(user))) break;
   }
   const others = complaints.splice(0).filter((text) => !text.includes("status of 400"));
-  // The conflicts are those of the rule in `seesBrokenChannel`.
-  assert.deepEqual(others.map((text) => /status of 409/.exec(text)?.[0] ?? text), [
-    "status of 409",
-    "status of 409",
-    "status of 409",
-  ]);
+  assert.deepEqual(others, []);
 }
