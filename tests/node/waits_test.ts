@@ -116,7 +116,8 @@ nodeSuite("jobs that wait", { handlers: ["workflow"], config: { node: { slots: 1
     console.warn = (text) => warnings.push(text);
     await job.signal("approval", 1);
     assert.match(warnings.join(), /was accepted, but no wait takes .* the keys must be equal/);
-    assert.equal(await job.result(), 1);
+    await job.signal("approval", 2, { key: "a" });
+    assert.equal(await job.result(), 2);
   },
 
   "a child may do only what its sandboxed parent may": async ({ node }) => {
