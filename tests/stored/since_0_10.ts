@@ -81,6 +81,8 @@ async function assertGoesOn(opened: Opened): Promise<void> {
   await new LeftJobs(client).assertGoOn(workspace);
   await assertSignalsGoOn(opened);
   await assertSkippedItemsRun(opened);
+  // This ends its incident, which may be that of the last alert.
+  await ask(client, "POST /jobs/purge", { ids: ["too-late"] });
   await ask(client, "POST /job/in-time/run");
   await client.reach("in-time", "completed");
   assert.equal((await untilAvailable(() => client.post({ name: "summary" }))).status, 400);
