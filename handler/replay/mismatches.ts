@@ -90,6 +90,14 @@ export function repeatedName(use: Use): ReplayMismatchError {
   );
 }
 
+export function gapInTurns(use: Use): ReplayMismatchError {
+  return new ReplayMismatchError(
+    `${titleOf(use)} was used again without a key after it had failed, so its stored results may ` +
+      "be those of other items. Rerun the job from the step around it, or finish it on a worker of " +
+      `0.10.0. See ${PAGE}`,
+  );
+}
+
 export function concurrentName(use: Use): ReplayMismatchError {
   return new ReplayMismatchError(
     `${titleOf(use)} is used a second time while it is still running: ${USE_KEY}`,

@@ -12,11 +12,6 @@ function theStep(name: string): string {
   return titleOf({ kind: "step", name: withoutKey(name) });
 }
 
-export function resultOfLaterUse(name: string): string {
-  return `${theStep(name)} failed in an earlier attempt, and got the result of the next use of ` +
-    "its name. Give each step and wait a `key`, such as its item's id";
-}
-
 export function fieldNotStored(name: string, field: string): string {
   return `the handler read \`${field}\` of the error of ${theStep(name)}, but a replay throws a ` +
     "copy without that field. Let catch decide by the error's name, code or other plain fields, " +

@@ -3,8 +3,8 @@
  *
  * Intuition: uses of one name that come one after another come in the same order in every attempt, so the nth use is
  * the nth piece of work, and a loop may use one name throughout. A later use never gets the result of the first:
- * otherwise a loop would skip its work. Versions before 0.4.0 did not store a use that failed. If they then used the
- * name again, for the same work or for the next, the results can't be assigned.
+ * otherwise a loop would skip its work. A use that failed inside another step, or before version 0.4.0, isn't stored.
+ * If the name was then used again, for the same work or for the next, the results can't be assigned.
  * @module
  */
 import { isMarker, type StepTry, type StoredWaits } from "../../actors/job/attempt/waits.ts";
@@ -38,8 +38,6 @@ export class StepUses {
   busy = false;
   /** The number of the latest use in this attempt. */
   #turns = 0;
-  /** In an earlier attempt the first use succeeded only at a later try: the numbers of the next ones are uncertain. */
-  #shifted = false;
 
   constructor(readonly name: string) {}
 
@@ -53,14 +51,9 @@ export class StepUses {
     return this.#turns;
   }
 
-  /** Undefined: nothing is stored for this use. */
-  keptOf(turn: number): StoredStep | "ambiguous" | undefined {
-    if (this.#shifted) return "ambiguous";
-    const { kept } = this;
-    if (kept.has(turn) || !hasLater(kept, turn)) return kept.get(turn);
-    if (turn > 1 || kept.size > 1) return "ambiguous";
-    this.#shifted = true;
-    return [...kept.values()][0];
+  /** Tells whether a later use is stored, but not this one: it has failed. */
+  hasGapAt(turn: number): boolean {
+    return !this.kept.has(turn) && hasLater(this.kept, turn);
   }
 }
 

@@ -29,11 +29,11 @@ import { JSON, Promise } from "../attempt/primordials.ts";
 import { keyOf } from "../../actors/job/attempt/keys.ts";
 import {
   concurrentName,
+  gapInTurns,
   keyInStep,
   repeatedKey,
   ReplayMismatchError,
 } from "../replay/mismatches.ts";
-import { resultOfLaterUse } from "../replay/warnings.ts";
 import { DeliveryQueue } from "../waits/delivery_queue.ts";
 import { Listeners, never, Watched } from "../waits/watched.ts";
 import { endedBefore, Unwinding } from "./ended.ts";
@@ -343,12 +343,15 @@ export class Steps {
       const around = keyOf(name) === undefined ? outer?.needingKeys : undefined;
       const { guard } = this.#parts.host;
       const broken = around === undefined ? guard.reach(use, { isInStep }) : keyInStep(use, around);
+      // The rules that nobody can accept come first, so that nobody accepts a repeated name in vain.
+      if (uses.hasGapAt(turn) && (broken === undefined || broken.change !== undefined)) {
+        return await this.#hold(keyOf(name) === undefined ? gapInTurns(use) : repeatedKey(use));
+      }
       if (broken !== undefined) return await this.#hold(broken);
       for (let scope = outer; scope !== undefined; scope = scope.outer) {
         scope.inner.push([name, turn]);
       }
-      const kept = this.#keptOf(uses, turn);
-      if (kept instanceof ReplayMismatchError) return await this.#hold(kept);
+      const kept = uses.kept.get(turn);
       const isStored = kept !== undefined && isOver(kept);
       if (!isInStep) underWay = this.errors.stepBegins(name, call.listeners);
       call.item = underWay?.item;
@@ -363,25 +366,6 @@ export class Steps {
     } finally {
       uses.busy = false;
     }
-  }
-
-  #keptOf(uses: StepUses, turn: number): StoredStep | ReplayMismatchError | undefined {
-    const kept = uses.keptOf(turn);
-    if (kept === uses.kept.get(turn)) return kept;
-    if (kept !== "ambiguous") {
-      const { guard, warn } = this.#parts.host;
-      const [later] = uses.kept.keys();
-      const repeated = guard.reach({ kind: "step", name: uses.name, turn: later! }, {
-        isInStep: true,
-      });
-      if (repeated === undefined) warn(resultOfLaterUse(uses.name));
-      return repeated ?? kept;
-    }
-    const why =
-      `the step ${JSON.stringify(uses.name)} failed in an earlier attempt that then reused the ` +
-      `name, so its saved results are ambiguous: give each a key, as in { key: item.id }`;
-    this.#parts.log(why);
-    throw new StepRefusedError(why);
   }
 
   async #replay(

@@ -130,22 +130,14 @@ Deno.test("ctx.step() holds the job at two uses of a name at once, whatever was 
 /** Versions before 0.4.0 stored nothing for a use that failed. */
 const AFTER_FAILED_USE: KeptStep = ["send", '"to b"', 2];
 
-Deno.test("ctx.step() gives the first use a later one's result only if the repetition was accepted", async () => {
-  const first = attempt([AFTER_FAILED_USE]);
-  void first.step("send", () => assert.fail("ran"));
-  assert.deepEqual((await first.held)?.details, { change: "repeated:send" });
-  const { step, logged } = attempt([AFTER_FAILED_USE], { accepted: REPEATED });
-  assert.equal(await step("send", () => assert.fail("ran")), "to b");
-  assert.match(logged[0]!, /^ReplayWarning: .* got the result of the next use/);
-  await assert.rejects(step("send", () => assert.fail("ran")), StepRefusedError);
-});
-
-Deno.test("ctx.step() refuses to guess which use of a name an earlier attempt failed and went on from", async () => {
-  const { step } = attempt([AFTER_FAILED_USE, ["send", '"to c"', 3]], { accepted: REPEATED });
-  await assert.rejects(
-    step("send", () => assert.fail("ran")),
-    /failed in an earlier attempt.*give each a key/,
-  );
+Deno.test("ctx.step() never gives a use a later one's result, even if the repetition was accepted", async () => {
+  for (const accepted of [[], REPEATED]) {
+    const { step, held } = attempt([AFTER_FAILED_USE], { accepted });
+    void step("send", () => assert.fail("ran"));
+    const error = await held;
+    assert.match(error!.message, /"send" was used again without a key after it had failed/);
+    assert.equal(error!.details, undefined);
+  }
 });
 
 Deno.test("ctx.step() is a span if the attempt is traced, and none when it was stored before", async () => {

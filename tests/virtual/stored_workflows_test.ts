@@ -188,6 +188,22 @@ Deno.test("a loop that repeats a step's name finishes after one accepted change"
   }
 });
 
+Deno.test("a gap in the turns of a repeated name holds its job, and can't be accepted", async () => {
+  for (const turns of [[2], [2, 3], [1, 3]]) {
+    const sent: string[] = [];
+    const { held, accept } = await upgraded(
+      [[...turns.map((turn) => step("send", turn, turn, { nested: true })), POSTPONED]],
+      (ctx) =>
+        ctx.step("all", async () => {
+          for (const user of "abc") await ctx.step("send", () => sent.push(user)).catch(() => {});
+        }),
+    );
+    await held(/"send" was used again without a key after it had failed/);
+    await assert.rejects(accept(), { status: 409 });
+    assert.deepEqual(sent, []);
+  }
+});
+
 Deno.test("keys that are added without ctx.patched hold the job before any step runs again", async () => {
   const sent: string[] = [];
   const { held } = await upgraded(

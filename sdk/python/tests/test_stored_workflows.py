@@ -107,6 +107,27 @@ def test_a_repeated_name_finishes_after_one_acceptance(stored: Stored, is_inner:
     assert sent == ["c", "d"]
 
 
+@pytest.mark.parametrize("is_accepted", [False, True])
+@pytest.mark.parametrize("turns", [[2], [2, 3], [1, 3]], ids=str)
+def test_a_gap_in_the_turns_of_a_name_is_not_acceptable(
+    stored: Stored, turns: list[int], is_accepted: bool
+) -> None:
+    sent: list[str] = []
+
+    def loop(ctx: orrery.Context) -> None:
+        for user in "abc":
+            ctx.step("send", sent.append, user)
+
+    if is_accepted:
+        stored._history.accepted.append("repeated:send")
+    for turn in turns:
+        stored.step("send", turn, nested=True)
+    message = stored.refusal(lambda ctx: ctx.step("all", loop, ctx))
+    assert '"send" was used again without a key after it had failed' in message
+    assert WAY_OUT in message
+    assert sent == []
+
+
 def test_an_accepted_name_allows_no_other_name_twice(stored: Stored) -> None:
     stored._history.accepted.append("repeated:send")
     error = stored.run(lambda ctx: [ctx.step(name, list) for name in ("send", "log") * 2])

@@ -16,7 +16,6 @@ from contextvars import ContextVar
 from dataclasses import dataclass, field
 from typing import Any
 
-from .._errors import StepRefusedError
 from .._protocol.keys import BACKOFF_SUFFIX, change_of, is_marker, key_of
 from .._protocol.outbox import Verdict
 from .._protocol.step_starts import StepTry
@@ -139,8 +138,8 @@ class Step:
 
     @property
     def stored_try(self) -> tuple[str, int, int]:
-        """The name, turn and try of its error. A shifted name has it under another turn."""
-        return self.name, self.turn if self.line is None else self.line["turn"], self.try_number
+        """The name, turn and try of its error."""
+        return self.name, self.turn, self.try_number
 
     @property
     def error(self) -> Mapping[str, Any] | None:
@@ -189,7 +188,6 @@ class StepHistory:
             if (line["name"], line["turn"]) not in self._skipped:
                 self._results.setdefault(line["name"], {})[line["turn"]] = line
         self._turns: dict[str, int] = {}
-        self._shifted: set[str] = set()
 
     @property
     def submitted(self) -> list[dict[str, Any]]:
@@ -206,6 +204,11 @@ class StepHistory:
     def has_unused_results(self, name: str) -> bool:
         """Whether an earlier attempt has used the name more often than this one so far."""
         return any(turn > self._turns.get(name, 0) for turn in self._results.get(name, ()))
+
+    def has_gap_at(self, name: str, turn: int) -> bool:
+        """Whether a later use of the name is stored, but not this one: it has failed."""
+        later = (other > turn for other in self._results.get(name, ()))
+        return (name, turn) not in self.last_tries and any(later)
 
     def is_behind(self, use: tuple[str, int]) -> bool:
         """Whether it was called, or lies inside a step that won't run again."""
@@ -225,7 +228,7 @@ class StepHistory:
             return Step(
                 name, turn, outer, last, try_number=last["try"] + 1, failures=last["failures"]
             )
-        if (line := self._stored(name, turn)) is None:
+        if (line := self._results.get(name, {}).get(turn)) is None:
             return Step(name, turn, outer)
         return Step(name, turn, outer, line, line["result"], line["position"], line["try"])
 
@@ -247,20 +250,6 @@ class StepHistory:
             if line["try"] > before["try"]:
                 last_tries[use] = line
         return last_tries
-
-    def _stored(self, name: str, turn: int) -> Mapping[str, Any] | None:
-        results = self._results.get(name, {})
-        if name not in self._shifted:
-            if turn in results or all(other < turn for other in results):
-                return results.get(turn)
-            if turn == 1 and len(results) == 1:
-                self._shifted.add(name)
-                return next(iter(results.values()))
-        raise StepRefusedError(
-            f'the step "{name}" failed in an earlier attempt, which then used the name again, so'
-            " its stored results can't be matched. Give each use a name of its own",
-            retryable=False,
-        )
 
 
 def _is_due(line: Mapping[str, Any]) -> bool:

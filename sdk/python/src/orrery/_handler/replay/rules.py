@@ -32,13 +32,17 @@ class BrokenRule(NamedTuple):
 
 
 def broken_by_use(
-    attempt: AttemptState, guard: ReplayGuard, use: Entry, outer: Step | None = None
+    attempt: AttemptState,
+    guard: ReplayGuard,
+    use: Entry,
+    outer: Step | None = None,
+    has_gap: bool = False,
 ) -> BrokenRule | None:
     kind, name, turn = use
     title = title_of(kind, name)
     if key_of(name) is not None:
         message = f"{title} is used a second time. Give each use a key of its own"
-        return BrokenRule(message) if turn > 1 else None
+        return BrokenRule(message) if turn > 1 or has_gap else None
     remedy = "Give it key=, such as the item's id"
     if kind == "step":
         remedy += (
@@ -53,6 +57,12 @@ def broken_by_use(
         message = f"{title} has no key, but {why}. {remedy}"
         has_read = not around or any(one.has_read_checkpoint for one in around)
         return BrokenRule(f"{message}. {_WITHOUT_THE_CHECKPOINT}" if has_read else message)
+    if has_gap:
+        return BrokenRule(
+            f"{title} was used again without a key after it had failed, so its stored results may"
+            " be those of other items. Rerun the job from the step around it, or finish it on a"
+            f" worker of 0.10.0. See {HELD_WORKFLOWS_PAGE}"
+        )
     if kind == "step" and turn > 1 and not guard.is_accepted(change := f"repeated:{name}"):
         message = f"{title} is used a second time without a key. {remedy}. {_WITH_THE_SAME_NAME}"
         return BrokenRule(message, change)

@@ -40,7 +40,6 @@ from .step_runs import IF_INCOMPLETE, SET_THE_OPTION, StepRuns
 from .stream import Stream, TryOutput, current_output
 from .submit_calls import SubmitCalls
 from .waits import Waits
-from .warnings import result_of_later_use
 
 _RERUN_MAX = 1000
 _IN_PLACE_MS_MAX = 5_000
@@ -313,7 +312,8 @@ class Steps:
         except ValueError as error:
             raise self._refuse(f'the step "{name}": {error}') from None
         use = Entry("step", name, self.history.next_turn(name))
-        message, change = broken_by_use(attempt, self.guard, use, outer) or (None, None)
+        has_gap = self.history.has_gap_at(name, use.turn)
+        message, change = broken_by_use(attempt, self.guard, use, outer, has_gap) or (None, None)
         if name in self.under_way and key_of(name) is None:
             message = f'two steps named "{name}" run at once. Give each a name or key of its own'
             change = None
@@ -329,8 +329,6 @@ class Steps:
         self.guard.reach(entry_of(step))
         step.given_before = len(self.guard.given)
         self.under_way.add(name)
-        if step.line is not None and step.line["turn"] != step.turn:
-            attempt.warn(result_of_later_use(name))
         if step.line is not None and "backoffMs" in step.line:
             step.backoff = self._waits.begin_backoff(
                 step, step.line["backoffTurn"], step.line["backoffMs"]

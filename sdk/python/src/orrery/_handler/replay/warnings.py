@@ -39,13 +39,6 @@ class WorkerWarnings:
                 outside.run(logger.warning, "Job %s (%s): %s", job_id, name, line, extra=job)
 
 
-def result_of_later_use(step: str) -> str:
-    return (
-        f"{_title(step)} failed in an earlier attempt, and got the result of the next use of"
-        " its name. Give each use a `key`, such as its item's id"
-    )
-
-
 def class_by_name(step: str, path: str) -> str:
     return (
         f"the stored error of {_title(step)} was taken for an instance of {path}, but several"
