@@ -4,20 +4,14 @@
  */
 import assert from "node:assert/strict";
 import { PREVIOUS_RELEASE } from "../runtime/version_order.ts";
+import { assertOnlyIntendedBreaks } from "../tests/surface/breaks.ts";
 import { readKept } from "../tests/surface/kept.ts";
 import { lost, newlyRequired, type Shape } from "../tests/surface/shape.ts";
 import { SURFACE } from "../tests/surface/surface.ts";
 
-/** Intended breaks. Each has its step in the changelog. */
-const CHANGED: Readonly<Record<string, readonly RegExp[]>> = {};
-
 for (const [kind, read] of Object.entries(SURFACE)) {
   Deno.test(`nothing is gone of what users hold on to: ${kind}`, async () => {
-    const changed = CHANGED[kind] ?? [];
-    const now = await read();
-    const lines = lost(await readKept(PREVIOUS_RELEASE, kind), now);
-    assert.deepEqual(lines.filter((line) => !changed.some((one) => one.test(line))), []);
-    for (const one of changed) assert.ok(lines.some((line) => one.test(line)), `needless: ${one}`);
+    await assertOnlyIntendedBreaks(kind, await read());
   });
 }
 

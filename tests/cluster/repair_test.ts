@@ -104,3 +104,97 @@ Deno.test(
   { ignore },
   repairOrders,
 );
+
+Deno.test(
+  `one command completes ${CHAINS} chains whose first job failed, although a node dies after it`,
+  { ignore },
+  async () => {
+    await using rig = await ClusterRig.start(["a", "b"]);
+    await rig.untilBalanced();
+    const [{ client, process: { url } }, other] = [rig.nodes[0]!, rig.nodes[1]!];
+    const names = ["fetch", "store", "mail"];
+    const keys = new Set<string>();
+    let isDown = true;
+    const handlers = names.map((name) =>
+      defineJob({
+        name,
+        run(ctx) {
+          if (isDown) throw Object.assign(new Error("down"), { retryable: false });
+          keys.add(ctx.idempotencyKey);
+          return [...Object.values(ctx.parents).map(({ result }) => result), name].join();
+        },
+      })
+    );
+    const worker = createWorker({
+      url,
+      handlers,
+      concurrency: 20,
+      logger: { warn() {}, error() {} },
+    });
+    await using _ = { [Symbol.asyncDispose]: () => worker.stop({ timeout: 0 }) };
+    await worker.start();
+    const { flows } = createClient({ url });
+    const jobs = names.map((name, at) => ({
+      job: { name },
+      dependsOn: at > 0 ? [names[at - 1]!] : [],
+    }));
+    const chains = await Promise.all(Array.from({ length: CHAINS }, () => flows.submit({ jobs })));
+    const untilAll = async (state: string) => {
+      for (const { id } of chains) {
+        await eventually(async () => (await flows.get(id)).state === state || undefined, {
+          what: `the flow ${id} to be ${state}`,
+        });
+      }
+    };
+    await untilAll("failed");
+
+    isDown = false;
+    const { failure } = await createClient({ url }).job(`${chains[0]!.id}/fetch`).get();
+    const outcome = await runCli(
+      "failure",
+      "retry",
+      failure!,
+      "--resume-flow",
+      "--yes",
+      "--url",
+      url,
+    );
+    await other.process.end("SIGKILL");
+    assert.deepEqual(outcome, {
+      code: 0,
+      out: `${CHAINS} matched  ${CHAINS} done  0 refused`,
+      err: "",
+    });
+    await untilAll("completed");
+    const whole = (await client.list()).filter(({ result }) => result === names.join());
+    assert.deepEqual([whole.length, keys.size], [CHAINS, 3 * CHAINS]);
+  },
+);
+
+Deno.test("a key resumes only flows all of whose jobs it may run", async () => {
+  const limits = {
+    boss: {},
+    team: { namespaces: ["fetch"] },
+    narrow: { handlers: ["fetch"] },
+    both: { namespaces: ["fetch", "store"], handlers: ["fetch", "store"] },
+  };
+  const keys = Object.entries(limits)
+    .map(([name, own]) => ({ name, sha256: hashOfKey(name), scopes: ["read", "write"], ...own }));
+  await using workspace = await Workspace.create({ config: { security: { keys } } });
+  const { url } = await workspace.start();
+  const as = (key: string) => createClient({ url, key });
+  const jobOf = (name: string) => ({ job: { name, queue: name } });
+  await as("boss").flows.submit({
+    id: "f",
+    jobs: [jobOf("fetch"), { ...jobOf("store"), dependsOn: ["fetch"] }],
+  });
+  await eventually(() => as("boss").job("f/fetch").cancel().catch(() => undefined), {
+    what: "the first job",
+  });
+  for (const key of ["team", "narrow"]) {
+    await assert.rejects(as(key).job("f/fetch").retry({ resumeFlow: true }), /the key may not/);
+    const counts = await as(key).matching({ name: "fetch", resumeFlow: true }).apply("retry");
+    assert.equal(counts.refused, 1);
+  }
+  assert.equal((await as("both").job("f/fetch").retry({ resumeFlow: true })).state, "pending");
+});

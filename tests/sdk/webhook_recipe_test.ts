@@ -128,7 +128,7 @@ Deno.test("a 429 pauses only its customer, for at most an hour, and uses no atte
 });
 
 Deno.test("an endpoint that always answers 429 fails its job in the end", async () => {
-  await using scene = await start(() => status(429), "0.10");
+  await using scene = await start(() => status(429));
   const { error } = await (await scene.send("acme", "evt_1")).ended();
   assert.equal(error?.name, "TooManyPostponements");
 });

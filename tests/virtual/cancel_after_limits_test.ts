@@ -46,7 +46,7 @@ Deno.test("cancelAfter ends a fan-out with maxFailures, and a retry doesn't coun
   const runs: number[] = [];
   const { add, all, ask, cancelsAt, job, pass } = await deadlineNode([{
     name: "item",
-    async run(ctx, index: number) {
+    run(ctx, index: number) {
       if (index === 0) throw new Error("broken");
       if (!isMended) ctx.postpone("1d");
       runs.push(index);

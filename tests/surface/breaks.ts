@@ -1,0 +1,51 @@
+/**
+ * Breaks: what this version lacks of the previous release's surface on purpose. The changelog has the steps for users.
+ * @module
+ */
+import assert from "node:assert/strict";
+import { PREVIOUS_RELEASE } from "../../runtime/version_order.ts";
+import { readKept } from "./kept.ts";
+import { lost, type Shape } from "./shape.ts";
+
+const INTENDED: Readonly<Record<string, readonly RegExp[]>> = {
+  routes: [
+    // Nothing is refused because of an older node, which was these routes' only conflict.
+    / › needsVersion: /,
+    /^(DELETE \/job\/\{id\}\/signal\/\{name\}|POST \/queues\/(pause|resume)) › 409: is gone$/,
+    /^(PUT \/queue\/\{name\}|POST \/queue\/\{name\}\/reset) › 409: is gone$/,
+  ],
+  graph: [/^BulkError › needsVersion: is gone$/],
+  start: [/^deno task test:(all-releases|released): is gone$/],
+  configuration: [
+    / › (keepRequireTls|dropRemovedRetry|freshIdempotencyKeys|strictSignalKeys): is gone$/,
+    /^\(cluster.json\) › (inherit|schedules › flowDeadlinesFromFire): is gone$/,
+    / › defaults: was "0\.[89]"/,
+    / › handlers › strict(: was boolean| › =: was false)/,
+    / › perKey › inherit › =: was false, is true$/,
+    / › pauseUndeclared( › =)?: was "never"/,
+  ],
+  imports: [
+    / › needsVersion: /,
+    / › defaults: was "0\.[89]"/,
+    // The inner types of a node, which had the removed settings and the state of older nodes.
+    /^node.ts › .* › config › (guessesProgress|inherit): is gone$/,
+    /^node.ts › .* › (hasOlderNodes|lacksMaxFailures|isStrictByDefault|keyedWaits): is gone$/,
+  ],
+  names: [
+    /^log › (config\.deferred|declaration\.(deadline-ignored|key-not-required)): is gone$/,
+    /^log › (job\.key-(blocked|unordered)|job\.signals-unread › worker|worker\.defaults): is gone$/,
+  ],
+  python: [
+    /^\w*(Task|Handler) › strict: is gone$/,
+    / › \((exit_when_refused|reserve_step_keywords|on_commit)\): is gone$/,
+    / › \((fresh_idempotency_keys|inherit_concurrency_key|inherit_retry|strict_signal_keys)\): is gone$/,
+  ],
+};
+
+/** Fails for each break in this kind of surface that isn't listed, and for each listed one that doesn't occur. */
+export async function assertOnlyIntendedBreaks(kind: string, now: Shape): Promise<void> {
+  const intended = INTENDED[kind] ?? [];
+  const lines = lost(await readKept(PREVIOUS_RELEASE, kind), now);
+  assert.deepEqual(lines.filter((line) => !intended.some((one) => one.test(line))), []);
+  for (const one of intended) assert.ok(lines.some((line) => one.test(line)), `needless: ${one}`);
+}
