@@ -117,9 +117,9 @@ Deno.test("an attempt's submissions fit into one commit (executor.SU3)", async (
   await assert.rejects(large.submit({ name: "a" }, payload), /bytes in total/);
 });
 
-Deno.test("an attempt gets an error if its job's owner does not support submissions", async () => {
+Deno.test("an attempt gets an error if its order allows no submissions", async () => {
   const { submit, end } = setup({});
-  await assert.rejects(submit({ name: "a" }), /upgrade every node/);
+  await assert.rejects(submit({ name: "a" }), /this attempt can't submit jobs/);
   assert.equal(end().kind, "error");
 });
 
