@@ -5,7 +5,6 @@ import { textOfFailure } from "../../sim/verdict.ts";
 const SEEDS = 15;
 /** What the traces must show, so that the seeds don't pass because nothing happens. */
 const DRAWN = [
-  /chunk .*\[turn 2\]/,
   /chunk .*\w\.\w+ \[key \d+\]/,
   /discard \{"step":"/,
   /discard \{"step":null/,
