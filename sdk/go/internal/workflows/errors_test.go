@@ -22,28 +22,36 @@ func TestErrorThatPassesADeferredCallIsRetriedOnlyByHand(t *testing.T) {
 	s.completes("x, unlock, x")
 }
 
-func TestErrorOfAGoroutineThatIsJoinedAfterAWaitIsRetried(t *testing.T) {
+func TestErrorOfAGoroutineIsRetriedUnlessAWaitFollowsIt(t *testing.T) {
 	for _, verb := range []string{"%w", "%v"} {
-		t.Run(verb, func(t *testing.T) {
+		fetch := func(ctx context.Context, s *scene, failures int) error {
+			g, _ := newGroup(ctx)
+			g.start(func() (string, error) { return orrery.Step(ctx, "x", s.failing("x", failures)) })
+			if err := g.join(); err != nil {
+				return fmt.Errorf("fetching: "+verb, err)
+			}
+			return nil
+		}
+		t.Run(verb+" after the wait", func(t *testing.T) {
 			s := newScene(t)
-			y := s.handle("y", func(context.Context, string) (string, error) { return "", nil })
+			y := s.child("y")
 			s.start(func(ctx context.Context) (string, error) {
-				s.step(ctx, "before")
-				done := make(chan error, 1)
-				go func() {
-					_, err := orrery.Step(ctx, "x", s.failing("x", 3))
-					done <- err
-				}()
 				must(y.Call(ctx, "", nil))
-				check(nap(ctx))
-				if err := <-done; err != nil {
-					return "", fmt.Errorf("fetching: "+verb, err)
-				}
-				return "", nil
+				return "", fetch(ctx, s, 2)
 			})
-			s.fails("before, x, x, x")
+			s.completes("y, x, x, x")
+		})
+		t.Run(verb+" before the wait", func(t *testing.T) {
+			s := newScene(t)
+			y := s.child("y")
+			s.start(func(ctx context.Context) (string, error) {
+				err := fetch(ctx, s, 1)
+				must(y.Call(ctx, "", nil))
+				return "", err
+			})
+			s.fails("x, y")
 			must(s.job.Retry(t.Context()))
-			s.completes("before, x, x, x, x")
+			s.completes("x, y, x")
 		})
 	}
 }
