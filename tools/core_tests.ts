@@ -9,6 +9,15 @@ import { planFiles, type TestRun } from "./test_plan.ts";
 
 /** The files of each kind. `deno task test` has the kill, and the contracts of the memory store and of SQLite. */
 export const CORE_FILES: Readonly<Record<string, readonly string[]>> = {
+  "the main features on a real node": [
+    "tests/node/alerts_test.ts",
+    "tests/node/behaviour/queues_test.ts",
+    "tests/node/behaviour/retries_test.ts",
+    "tests/node/client_test.ts",
+    "tests/node/flow_test.ts",
+    "tests/node/schedule_test.ts",
+    "tests/node/waits_test.ts",
+  ],
   "a pause": ["tests/cluster/pause_test.ts"],
   "a cut": ["tests/cluster/cut_test.ts"],
   "an outage": ["tests/cluster/store_faults_test.ts"],

@@ -104,20 +104,13 @@ export const HEAVY_SUITES: readonly HeavySuite[] = [
   },
 ];
 
-/** The files with real processes that `deno task test` runs, so their suites don't. They cover the main features. */
+/** The files with real processes that `deno task test` runs, so their suites don't. They cover a job's way through each interface. */
 export const QUICK_FILES: readonly string[] = [
   "tests/cluster/kill_test.ts",
-  "tests/node/alerts_test.ts",
   "tests/node/behaviour/api_test.ts",
-  "tests/node/behaviour/queues_test.ts",
   "tests/node/behaviour/recovery_test.ts",
-  "tests/node/behaviour/retries_test.ts",
   "tests/node/cli_test.ts",
-  "tests/node/client_test.ts",
   "tests/node/examples_test.ts",
-  "tests/node/flow_test.ts",
-  "tests/node/schedule_test.ts",
-  "tests/node/waits_test.ts",
   "tests/node/worker_library_test.ts",
   "tests/node/workflow_guide_test.ts",
 ];
