@@ -1,13 +1,12 @@
 /**
- * Two sound worker processes at a real node, of which one fails many jobs in a row. The long form runs each scene on
- * 0.6.0 too, which has no probation, and compares the two. All scenes need retries, so `workers.retryOnProbation` is set.
+ * Two sound worker processes at a real node, of which one fails many jobs in a row. The long form runs each scene
+ * without probation too, and compares the two. All scenes need retries, so `workers.retryOnProbation` is set.
  */
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { hasRedis } from "../../tools/redis.ts";
 import { ClusterRig } from "../support/cluster_rig.ts";
 import { eventually } from "../support/eventually.ts";
-import { folderOfRelease } from "../support/previous_release.ts";
 import type { Workers } from "../support/protocol_node.ts";
 import { LONG } from "../support/test_length.ts";
 import type { Charge } from "./probation_worker.ts";
@@ -37,10 +36,9 @@ const SCENES: [string, Scene][] = [
   ["an outage, beside a busy worker", { slots: 10, other: "busy", payloads: inOutage(10) }],
 ];
 
-/** Runs all jobs of the scene on a node from the folder `source`, by default this one. */
-async function run({ slots, other, payloads }: Scene, source?: string) {
-  const config = source === undefined ? { workers: { retryOnProbation: true } } : {};
-  await using rig = await ClusterRig.start(["a"], { sourceOf: () => source, config });
+/** Runs all jobs of the scene on a node with these settings. */
+async function run({ slots, other, payloads }: Scene, workers: object) {
+  await using rig = await ClusterRig.start(["a"], { config: { workers } });
   await rig.untilBalanced();
   const { client, process: { url } } = rig.nodes[0]!;
   await using processes = new AsyncDisposableStack();
@@ -78,11 +76,11 @@ async function run({ slots, other, payloads }: Scene, source?: string) {
 
 for (const [name, scene] of LONG ? SCENES : SCENES.slice(0, 1)) {
   Deno.test(`a sound worker goes on after ${name}`, { ignore: !await hasRedis() }, async () => {
-    const now = await run(scene);
+    const now = await run(scene, { retryOnProbation: true });
     assert.equal(now.failed, scene.payloads().filter(({ tenant }) => tenant).length);
     if (!LONG) return;
-    const before = await run(scene, await folderOfRelease("0.6.0"));
-    console.log(`this source: ${JSON.stringify(now)}; 0.6.0: ${JSON.stringify(before)}`);
+    const before = await run(scene, { probation: false });
+    console.log(`with probation: ${JSON.stringify(now)}; without: ${JSON.stringify(before)}`);
     assert.ok(now.failed <= before.failed && now.attempts <= before.attempts);
     assert.ok(now.tookMs <= before.tookMs + LATER_MS_MAX);
   });

@@ -1,4 +1,4 @@
-/** Jobs are rerun through a node that doesn't own them, with a team's key, for a worker of 0.5.0. */
+/** Jobs are rerun through a node that doesn't own them, with a team's key. */
 import assert from "node:assert/strict";
 import type { HandlerContext } from "../../mod.ts";
 import { createClient } from "../../sdk/typescript/client.ts";

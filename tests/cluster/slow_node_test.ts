@@ -1,6 +1,6 @@
 /**
  * A slow node among real processes finishes its attempts, and serves what only it can. The long form has more faults,
- * and compares each with 0.6.0, which never excludes a slow node.
+ * and compares each with a cluster that never excludes a slow node.
  */
 import assert from "node:assert/strict";
 import { defineJob } from "../../handler/define.ts";
@@ -9,7 +9,6 @@ import { hasRedis } from "../../tools/redis.ts";
 import { type JobView, untilAvailable } from "../support/client.ts";
 import { ClusterRig, type RigNode } from "../support/cluster_rig.ts";
 import { eventually, pause } from "../support/eventually.ts";
-import { folderOfRelease } from "../support/previous_release.ts";
 import { RedisProcess } from "../support/redis_process.ts";
 import { TcpProxy } from "../support/tcp_proxy.ts";
 import { LONG } from "../support/test_length.ts";
@@ -24,7 +23,7 @@ interface Scene {
   readonly b: RigNode;
   readonly storeLink: TcpProxy;
   readonly owned: AsyncDisposableStack;
-  readonly isOldRelease: boolean;
+  readonly excludeWhenSlow: boolean;
 }
 
 interface Case {
@@ -45,7 +44,7 @@ async function runOnB({ rig, b }: Scene, jobs: readonly object[]): Promise<void>
 const OWN_WORK: Case = {
   hasOwnHandlers: true,
   async play(scene) {
-    const { rig, a, b, storeLink, owned, isOldRelease } = scene;
+    const { rig, a, b, storeLink, owned, excludeWhenSlow } = scene;
     const worker = createWorker({
       url: b.process.url,
       handlers: [defineJob({ name: "remote", run: () => {} })],
@@ -57,7 +56,8 @@ const OWN_WORK: Case = {
     storeLink.delayMs = LONG ? 150 : 500;
     await eventually(async () => {
       const { state, shards, load } = (await rig.view(a)).nodes.find(({ id }) => id === "b")!;
-      return isOldRelease || state === "left" && shards === 0 && load.running === 2 || undefined;
+      return !excludeWhenSlow || state === "left" && shards === 0 && load.running === 2 ||
+        undefined;
     }, { what: "the exclusion of b, which still runs its two jobs" });
     const beganMs = Date.now();
     const jobs = ["ledger", "remote"].flatMap((name) =>
@@ -113,10 +113,10 @@ const LONG_CASES: Record<string, Case> = {
   },
 };
 
-/** Every job must complete in one attempt. Returns how long they took, ms. `source`: another version of the nodes. */
+/** Every job must complete in one attempt. Returns how long they took, ms. */
 async function endure(
   { hasThirdNode, hasOwnHandlers, play }: Case,
-  source?: string,
+  { excludeWhenSlow }: { excludeWhenSlow: boolean },
 ): Promise<number> {
   await using owned = new AsyncDisposableStack();
   const redis = await RedisProcess.start();
@@ -126,8 +126,7 @@ async function endure(
       handlers: ["blocking"],
       inline: ["ledger", "drill"],
       config: { queues: { ordered: { perKey: { ordered: true } } } },
-      excludeWhenSlow: true,
-      sourceOf: () => source,
+      excludeWhenSlow,
       storeOf: (name) => name === "b" ? `redis://127.0.0.1:${storeLink.port}` : redis.url,
     }),
   );
@@ -138,7 +137,7 @@ async function endure(
   // The pauses of the nodes' starts would hide a short fault.
   if (LONG) await pause(15_000);
   const playedMs = Date.now();
-  const beganMs = await play({ rig, a, b, storeLink, owned, isOldRelease: !!source }) ?? playedMs;
+  const beganMs = await play({ rig, a, b, storeLink, owned, excludeWhenSlow }) ?? playedMs;
   let jobs: JobView[] = [];
   await eventually(
     async () => (jobs = await a.client.list()).every(({ finishedAt }) => finishedAt) || undefined,
@@ -153,14 +152,8 @@ async function endure(
   );
   const tookMs = Math.max(...jobs.map(({ finishedAt }) => Date.parse(finishedAt!))) - beganMs;
   const exclusions = b.process.lines.filter(({ event }) => event === "node.excluded").length;
-  if (LONG) {
-    console.log(
-      `${
-        source ? "0.6.0" : "this version"
-      }: ${jobs.length} jobs in ${tookMs} ms, ${exclusions} exclusions`,
-    );
-  }
-  assert.ok(source !== undefined || exclusions > 0, "the fault must make b slow");
+  if (LONG) console.log(`${jobs.length} jobs in ${tookMs} ms, ${exclusions} exclusions`);
+  assert.ok(!excludeWhenSlow || exclusions > 0, "the fault must make b slow");
   return tookMs;
 }
 
@@ -171,9 +164,13 @@ const CASES = {
 
 for (const [name, one] of Object.entries(CASES)) {
   Deno.test(`a slow node stops no work: ${name}`, { ignore }, async () => {
-    if (!LONG) return void await endure(one);
-    const source = await folderOfRelease("0.6.0");
-    const [tookMs, oldMs] = await Promise.all([endure(one), endure(one, source)]);
-    assert.ok(tookMs <= oldMs + LATER_MS_MAX, `${tookMs} ms, and ${oldMs} ms on 0.6.0`);
+    const [tookMs, withoutMs] = await Promise.all([
+      endure(one, { excludeWhenSlow: true }),
+      LONG ? endure(one, { excludeWhenSlow: false }) : Infinity,
+    ]);
+    assert.ok(
+      tookMs <= withoutMs + LATER_MS_MAX,
+      `${tookMs} ms, and ${withoutMs} ms without exclusion`,
+    );
   });
 }

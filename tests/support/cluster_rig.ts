@@ -7,7 +7,6 @@ import type { ActorId, NodeName } from "../../runtime/ids.ts";
 import { shardOf } from "../../runtime/ids.ts";
 import { type Bounds, boundsOf } from "../../runtime/ring/placement.ts";
 import { keyFileText, newKeyPair } from "../../runtime/transport/zmq/key_file.ts";
-import { isOlder } from "../../runtime/version_order.ts";
 import { Client } from "./client.ts";
 import { eventually } from "./eventually.ts";
 import type { NodeProcess } from "./node_process.ts";
@@ -288,10 +287,9 @@ export class ClusterRig<Store extends Served = RedisProcess> implements AsyncDis
     const seeds = [...this.nodes.map((node) => node.peer), peer].slice(0, 3).join(",");
     const http = machine && ["--http", `${machine.address}:${HTTP_PORT}`, "--insecure"];
     const source = this.site.sourceOf?.(name);
-    const config = source === undefined ? [] : configFlags(this.workspace, { name, source });
     return this.workspace.launch({
       store: this.site.storeOf(name),
-      args: ["--id", name, "--peer", peer, "--seeds", seeds, ...http ?? [], ...config, ...args],
+      args: ["--id", name, "--peer", peer, "--seeds", seeds, ...http ?? [], ...args],
       env: { LEDGER_NODE: name, ...this.site.envOf?.(name) },
       source,
       http: http === undefined && !args.includes("--http"),
@@ -319,24 +317,6 @@ function createWorkspace(
   return Workspace.create(
     excludeWhenSlow ? options : { ...options, lastingNodeFields: { excludeWhenSlow } },
   );
-}
-
-/** An older node gets a copy of the configuration without `node.excludeWhenSlow` and `jobs.finishStartedFirst` if it would refuse them. */
-function configFlags(
-  workspace: Workspace,
-  { name, source }: { readonly name: string; readonly source: string },
-): string[] {
-  const read = (path: string) => JSON.parse(Deno.readTextFileSync(path));
-  const { version } = read(`${source}deno.json`);
-  const config = read(workspace.path("cluster.json"));
-  const hasNoPlaces = isOlder(version, "0.10.0") && config.jobs?.finishStartedFirst !== undefined;
-  if (!hasNoPlaces && !isOlder(version, "0.7.0")) return [];
-  if (isOlder(version, "0.7.0")) delete config.node?.excludeWhenSlow;
-  delete config.jobs?.finishStartedFirst;
-  if (hasNoPlaces && Object.keys(config.jobs).length === 0) delete config.jobs;
-  const file = `cluster-${name}.json`;
-  Deno.writeTextFileSync(workspace.path(file), JSON.stringify(config));
-  return ["--config", file];
 }
 
 /** Undefined: all. */

@@ -3,7 +3,6 @@
  * @module
  */
 import { createHash } from "node:crypto";
-import { existsSync } from "node:fs";
 import { isInstalled } from "../../../tools/programs.ts";
 import { ROOT } from "../../support/node_process.ts";
 import { folderOfRun, prepareOnce } from "../../support/prepared_folder.ts";
@@ -68,9 +67,7 @@ async function installPython(folder: string, root: string): Promise<readonly str
 
 /** Uses the bundler of that source, which knows its heartbeat thread. */
 async function bundleNode(folder: string, root: string): Promise<readonly string[]> {
-  // Version 0.3.0 has it in the second place.
-  const entry = ["tests/sdk/conformance/node/main.ts", "tests/conformance/node/main.ts"]
-    .find((path) => existsSync(root + path))!;
+  const entry = "tests/sdk/conformance/node/main.ts";
   const code =
     `import { bundleForNode } from "./tools/sdk/bundle.ts"; await bundleForNode(...Deno.args);`;
   await run([Deno.execPath(), "eval", code, entry, `${folder}/main.mjs`], { cwd: root });
