@@ -141,9 +141,11 @@ function listenTo(signals: Signals): void {
 /** Runs a node until it is stopped, which ends the process. `write` receives its log, instead of standard output. */
 export function runNode(
   { config, warnings, notes }: Configured,
-  { sources, write, supervised }: {
+  { sources, write, supervised, forgetsKeys = false }: {
     readonly sources: ConfigSources;
     readonly write?: LogOptions["write"];
+    /** See `NodeOptions`. */
+    readonly forgetsKeys?: boolean;
     /** For one of several processes: the ids of all, and the link to their supervisor. */
     readonly supervised?: { readonly ids: readonly string[]; readonly join: typeof joinSupervisor };
   },
@@ -170,6 +172,7 @@ export function runNode(
       config,
       log,
       traces: traces = await tracesOf(service, log),
+      forgetsKeys,
       siblings: supervised?.ids,
       // One process that drains alone would refuse its share of the requests to the port.
       onDrain: () => report ? report("drain") : signals.drain(),

@@ -30,11 +30,12 @@ import { checkClusterName, claimClusterName } from "./node/joining/cluster_name.
 import { refuseOldMembers } from "./node/joining/old_members.ts";
 import { guardKeylessPort, openCluster } from "./node/joining/open_cluster.ts";
 import { logWhyNotReady } from "./node/joining/readiness_log.ts";
+import { asksForKeys, publicNameProblem, rememberKeys } from "./node/joining/required_keys.ts";
 import { memoryBudgetOf } from "./node/memory.ts";
 import { Metrics } from "./node/metrics/metrics.ts";
 import { listen } from "./node/processes/listener.ts";
 import { openConfiguredStore, untilReachable } from "./node/store_retry.ts";
-import { type NodeSecurity, openSecurity } from "./node/security.ts";
+import { type NodeSecurity, openSecurity, warnIfLockedOut } from "./node/security.ts";
 import { watchUpcomingJobs } from "./node/executor/upcoming_jobs.ts";
 import { servicesOf } from "./node/services.ts";
 import type { Intake } from "./node/sql_jobs/intake.ts";
@@ -100,10 +101,14 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   undo.push(() => store.close());
   await orUndo(untilReachable(options, () => checkClusterName({ store, config })));
   await orUndo(untilReachable(options, () => refuseOldMembers({ store, clock: systemClock })));
+  const asks = await orUndo(untilReachable(options, () => asksForKeys(options, store)));
+  const exposed = asks ? null : publicNameProblem(config);
+  if (exposed !== null) await orUndo(Promise.reject(new Error(exposed)));
   const boot = instanceId(randomName(), VERSION);
   let running = (): number => 0;
-  const { cluster, whyAlone } = await orUndo(openCluster(store, {
+  const { cluster, whyAlone } = await orUndo(openCluster({
     ...options,
+    asksForKeys: asks,
     boot,
     url: served.url,
     running: () => running(),
@@ -119,6 +124,11 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   parts.features.calendars.cache.setFiles(calendars);
   running = () => parts.slots.running;
   for (const read of readsOf(parts)) await orUndo(untilReachable(options, read));
+  if (asks) {
+    parts.keys.require();
+    await orUndo(rememberKeys(parts));
+    warnIfLockedOut(parts);
+  }
   // Before the gateway opens: accepted jobs need the retry rules of their handlers.
   front.setReason("handlers: being loaded");
   await reload(parts);
@@ -135,7 +145,7 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   ) part?.start();
   parts.intake?.start();
   const ready = becomeReady(parts, { url: served.url, options });
-  void parts.keys.firstKey.then(() => guardKeylessPort(parts));
+  void parts.keys.firstKey.then(() => Promise.all([rememberKeys(parts), guardKeylessPort(parts)]));
   logWhyNotReady(parts);
   brokers?.start(ready);
   const endCollecting = collectWhenIdle(parts.clock, {

@@ -52,7 +52,9 @@ const node = z.strictObject({
     description:
       "Additional host names of the API, for use behind a proxy. One can be the public URL, " +
       "such as `https://example.com/orrery`.",
-    relation: "Use the same value on all nodes behind one proxy.",
+    relation:
+      "Use the same value on all nodes behind one proxy. A name beyond loopback needs keys, " +
+      "an identity provider or `security.insecure`.",
   }),
   peer: field(peer().nullable().prefault("auto"), {
     description:

@@ -110,7 +110,7 @@ const encryption = z.strictObject({
 export const security = z.strictObject({
   keys: field(z.array(key).max(1_000).prefault([]), {
     description:
-      "API keys, made by `orrery key create`. Reloaded on SIGHUP. If there are none here or in the store, and no `security.jwt` or `security.oidc`, requests need no key.",
+      "API keys, made by `orrery key create`. Reloaded on SIGHUP. Once a node has had keys, `security.jwt` or `security.oidc`, its store goes on requiring authentication.",
     relation: "Use the same value on all nodes.",
   }),
   jwt: field(jwt.nullable().prefault(null), {
@@ -146,9 +146,10 @@ export const security = z.strictObject({
   }),
   insecure: field(z.boolean().default(false), {
     description:
-      "Lets the node listen beyond loopback without keys, so that anyone who can reach " +
-      "`node.http` can do anything.",
-    relation: "If keys, JWTs or sign-in are set up, requests must still authenticate.",
+      "Lets the node listen beyond loopback, or have a public name, without keys, so that anyone " +
+      "who can reach it can do anything.",
+    relation:
+      "If the store has ever required keys, JWTs or sign-in, requests must still authenticate.",
   }),
 }).prefault({});
 

@@ -167,6 +167,7 @@ export const LOG_EVENTS: Readonly<Record<string, Readonly<Record<string, string>
     "audit": "This is a line of the [audit log](security.md#audit-log).",
     "audit.file": "This is a message about the audit log's file.",
     "keys.read": "The configuration's API keys were reloaded.",
+    "keys.none": "The node has started without a valid API key, and its store requires one.",
     "keys.unreadable": "The configuration's API keys couldn't be read.",
     "jwks.failed": "The key set of the issuer of tokens can't be loaded.",
     "sign-in.failed": "A [sign-in](../sign-in.md) failed.",

@@ -18,6 +18,8 @@ export interface NodeOptions {
   readonly giveUp?: AbortSignal;
   /** Reads the present keys of the configuration file; absent: they stay as they are. */
   readonly loadKeys?: NodeSecurityOptions["loadKeys"];
+  /** For `orrery dev` on its own store: keys that are gone are no longer required. */
+  readonly forgetsKeys?: boolean;
   /** Ids of the nodes that share its HTTP port; absent: the port is its own. */
   readonly siblings?: readonly string[] | undefined;
   /** The node has stopped by itself, because its store belongs to another cluster. */

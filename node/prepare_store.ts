@@ -1,10 +1,12 @@
 /**
  * The program `orrery prepare-store`: creates or migrates a store, as a node does at its start, and runs no job.
- * Exit code 1: the store can't be opened, or has another name than the one to forget; 2: wrong usage.
+ * Exit code 1: the store can't be opened, or refuses a change; 2: wrong usage.
  * @module
  */
 import { loadConfig } from "../config/load.ts";
-import { forgetClusterName } from "./joining/cluster_name.ts";
+import { keyName } from "../gateway/keys/key_request.ts";
+import { checkClusterName, forgetClusterName } from "./joining/cluster_name.ts";
+import { addKey, forgetKeys } from "./joining/required_keys.ts";
 import { openConfiguredStore } from "./store_retry.ts";
 import { Fault } from "../runtime/fault.ts";
 import { readTextFileIfAny } from "../runtime/files/text_file_driver.ts";
@@ -20,19 +22,33 @@ Run it in the node's folder, with its flags and variables: the number of shards 
   --store URL          the store, unless the configuration names it
   --config FILE        the node's configuration
   --forget-name NAME   remove this cluster name from the store. Running nodes go on, and the next
-                       node that starts with a name records its own`;
-const FORGET = "--forget-name";
+                       node that starts with a name records its own
+  --add-key NAME       add an API key with all scopes, and print it once. Restart running nodes
+  --forget-keys        stop requiring API keys, once none is left. Nodes that start afterwards
+                       answer everybody`;
+const [FORGET, ADD_KEY, FORGET_KEYS] = ["--forget-name", "--add-key", "--forget-keys"];
 const EXIT = { done: 0, failed: 1, usage: 2 } as const;
 
 export async function main(given: readonly string[]): Promise<number> {
   const args = given.flatMap((arg) =>
-    arg.startsWith(`${FORGET}=`) ? [FORGET, arg.slice(FORGET.length + 1)] : arg
+    /^(--forget-name|--add-key)=(.*)$/s.exec(arg)?.slice(1) ?? arg
   );
-  const [forgets, name = ""] = args.includes(FORGET) ? args.splice(args.indexOf(FORGET), 2) : [];
-  if (forgets && (name === "" || name.startsWith("--"))) {
-    complain(`${FORGET}: needs the name that the store has now`);
+  const take = (flag: string, count: number) =>
+    args.includes(flag) ? args.splice(args.indexOf(flag), count) : [];
+  const [forgets, name = ""] = take(FORGET, 2);
+  const [adds, key = ""] = take(ADD_KEY, 2);
+  const [opens] = take(FORGET_KEYS, 1);
+  const wrong = forgets && (name === "" || name.startsWith("--"))
+    ? `${FORGET}: needs the name that the store has now`
+    : adds && (key.startsWith("--") || !keyName.safeParse(key).success)
+    ? `${ADD_KEY}: needs a name of 1 to 100 characters from A-Z a-z 0-9 . _ -`
+    : adds && opens && `${ADD_KEY}: can't be combined with ${FORGET_KEYS}`;
+  if (wrong) {
+    complain(wrong);
     return EXIT.usage;
   }
+  // With a key, standard output can go into a key file.
+  const say = adds ? console.error : console.log;
   const loaded = loadConfig({ args, env: Deno.env.toObject(), readFile: readTextFileIfAny });
   if (loaded.kind === "problems") {
     for (const { path, message } of loaded.problems) complain(`${path}: ${message}`);
@@ -47,9 +63,19 @@ export async function main(given: readonly string[]): Promise<number> {
     const log = (_level: string, message: string) => complain(`warning: ${message}`);
     const store = await openConfiguredStore({ config, log }, undefined);
     try {
+      const node = { store, config, clock: systemClock };
       if (forgets) {
-        const had = await forgetClusterName(name, { store, config, clock: systemClock });
-        console.log(had ? `Removed the cluster name "${name}".` : "The store has no cluster name.");
+        const had = await forgetClusterName(name, node);
+        say(had ? `Removed the cluster name "${name}".` : "The store has no cluster name.");
+      }
+      if (adds || opens) await checkClusterName(node);
+      if (adds) {
+        console.log(await addKey(key, node));
+        say("Save this key now: it is not stored and can't be shown again.");
+      }
+      if (opens) {
+        await forgetKeys(node);
+        say("The store no longer requires API keys: nodes that start now answer everybody.");
       }
     } finally {
       await store.close();
@@ -59,7 +85,7 @@ export async function main(given: readonly string[]): Promise<number> {
     complain(reasonOf(error));
     return EXIT.failed;
   }
-  console.log(
+  say(
     `The store at ${redactText(config.store.url)} is ready, with ${config.shards} shards.`,
   );
   return EXIT.done;

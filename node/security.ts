@@ -9,7 +9,7 @@ import { AuditFile } from "../gateway/audit/audit_file_driver.ts";
 import type { Security } from "../gateway/auth/guard.ts";
 import { signInOf, type SignInOptions } from "./sign_in.ts";
 import type { KeyEntry } from "../services/keys/key_ring.ts";
-import type { KeyCache } from "../services/keys/key_cache.ts";
+import { type KeyCache, NO_VALID_KEY } from "../services/keys/key_cache.ts";
 import { keyReader } from "../gateway/auth/jwt/key_reader_driver.ts";
 import { KeySource } from "../gateway/auth/jwt/key_source_driver.ts";
 import { JwtVerifier } from "../gateway/auth/jwt/verifier_driver.ts";
@@ -53,6 +53,14 @@ export function openSecurity(options: NodeSecurityOptions): NodeSecurity {
     readKeys: () => readKeys(keys, options),
     ...openAudit(options, keys),
   };
+}
+
+/** For a node that asks for keys. It runs its jobs even if nobody can call it. */
+export function warnIfLockedOut(
+  { keys, config: { security }, log }: Pick<NodeSecurityOptions, "keys" | "config" | "log">,
+): void {
+  if (keys.hasValidKey || security.jwt !== null || security.oidc !== null) return;
+  log("error", NO_VALID_KEY, { event: "keys.none" });
 }
 
 function entriesOf(keys: Config["security"]["keys"]): readonly KeyEntry[] {

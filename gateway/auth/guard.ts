@@ -27,6 +27,7 @@ import type { CallerServices } from "../../services/access/caller.ts";
 import type { DeclaredRetry } from "../../services/declarations/declarations.ts";
 import { defaultQueue, type JobDefaults } from "../jobs/job_request.ts";
 import { readCredentials } from "./credentials.ts";
+import { NO_VALID_KEY } from "../../services/keys/key_cache.ts";
 import type { KeyRing } from "../../services/keys/key_ring.ts";
 import type { JwtVerifier } from "./jwt/verifier_driver.ts";
 import { signInFirst } from "./oidc/paths.ts";
@@ -39,6 +40,8 @@ export interface Security {
   readonly keys: Pick<KeyRing, "find"> & {
     /** Whether anybody is asked; absent: everybody is. */
     readonly asked?: boolean;
+    /** False: every key is revoked or has expired. */
+    readonly hasValidKey?: boolean;
   };
   readonly jwt?: JwtVerifier | undefined;
   /** How people sign in; absent: they don't. */
@@ -106,6 +109,9 @@ export class Guard {
     { keys, jwt, signIn }: Security,
   ): Principal | Problem | Promise<Principal | Problem> {
     const shown = readCredentials(headers);
+    if (keys.hasValidKey === false && (jwt ?? signIn) === undefined) {
+      return unauthorized(NO_VALID_KEY, { invalid: shown.kind !== "none" });
+    }
     if (shown.kind === "none") {
       return signIn === undefined
         ? SHOW_A_KEY

@@ -87,6 +87,7 @@ export async function runDevNode(args: string[]): Promise<RunningNode> {
   const config = { ...configured.config, ...hasOwnStore && { cluster: { name: null } } };
   const node = await runNode(await identify({ ...configured, config }), {
     sources,
+    forgetsKeys: hasOwnStore,
     write: (line) => {
       const said = JSON.parse(line);
       const text = logText(said, paint);

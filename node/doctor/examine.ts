@@ -25,6 +25,7 @@ import {
   OLD_SCHEMA,
   warning,
 } from "../../runtime/finding.ts";
+import { checkKeys } from "./keys.ts";
 import { checkEnvironment, checkLimits, type MachineLimits, machineLimits } from "./machine.ts";
 import { checkMail, checkStoredMail } from "./mail.ts";
 import { checkApi, checkPeer, checkProxy } from "./network.ts";
@@ -91,6 +92,7 @@ export async function* examine(
   const records = checkContent(config, env, { listsNodes, rollback });
   // Opening a store that doesn't exist would create it.
   if (content === "absent") {
+    yield* checkKeys(undefined, config);
     if (rollback) yield error("rollback", "there is no store: is store.url right?");
   } else if (rollback) yield* about("rollback", records);
   else if (content === "read") yield* about("records", records);
@@ -112,6 +114,7 @@ async function* checkContent(
   try {
     if (listsNodes) yield* about("nodes", checkNodes(store, Deno.hostname()));
     yield* about("cluster.name", checkName(store, config));
+    yield* checkKeys(store, config);
     yield* checkReceipts(store);
     yield* checkRecords(store);
     yield* checkQueueOverrides(store, config);

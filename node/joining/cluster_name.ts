@@ -1,22 +1,17 @@
 /**
  * ClusterName: the store records which cluster it belongs to, and nodes of another name, or none, don't start on it.
  *
- * Intuition: each change of the name is a record with the next number, and the last one counts. An insert needs no
- * shard, and of two with one number the store takes the first. The records are of a kind that older versions know, so
- * their backups and copies keep the name.
- *
  * Invariant: node.CN1. Only a ready node records its name: one that can't join the members must not lock them out.
  * @module
  */
-import { ALERT_ID_PREFIX, INSTALLATION_KIND } from "../../actors/alert/ids.ts";
 import type { Config } from "../../config/schema.ts";
 import { delay } from "../../runtime/async.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { Fault } from "../../runtime/fault.ts";
-import { type ActorId, actorId, shardOf } from "../../runtime/ids.ts";
-import { passiveIndexing } from "../../runtime/snapshot.ts";
+import type { ActorId } from "../../runtime/ids.ts";
 import type { Store } from "../../runtime/store/port.ts";
 import type { Log } from "../../runtime/telemetry/log.ts";
+import { readFact, writeFact } from "./store_facts.ts";
 
 /** How often a node that waits to join reads the name, and one that couldn't record it tries again, ms. */
 const LOOK_EVERY_MS = 1_000;
@@ -96,32 +91,13 @@ export async function forgetClusterName(name: string, naming: Naming): Promise<b
 }
 
 async function read(store: Naming["store"]): Promise<Recorded> {
-  let name: string | null = null;
-  for (let n = 1;; n++) {
-    const next = actorId(`${ALERT_ID_PREFIX}cluster-name-${n}`);
-    const [record] = await store.load([next]);
-    if (record === undefined) return { name, next };
-    name = record.body || null;
-  }
+  const { value, next } = await readFact(store, "cluster-name");
+  return { name: value || null, next };
 }
 
 /** False if another change came first. */
-async function write(
-  id: ActorId,
-  body: string,
-  { store, config, clock }: Naming,
-): Promise<boolean> {
-  const draft = {
-    id,
-    shard: shardOf(id, config.shards),
-    kind: INSTALLATION_KIND,
-    createdAtMs: Math.floor(clock.wallMs()),
-    head: "",
-    body,
-    index: passiveIndexing(INSTALLATION_KIND),
-  };
-  const [outcome] = await store.apply([{ kind: "insert", draft }]);
-  return outcome?.kind === "applied";
+function write(next: ActorId, value: string, { store, config, clock }: Naming): Promise<boolean> {
+  return writeFact(store, { value, atMs: clock.wallMs(), next }, config.shards);
 }
 
 function mismatch(message: string): Fault {

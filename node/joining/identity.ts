@@ -11,7 +11,8 @@ import { type Endpoint, formatEndpoint, isLoopback, isWildcard } from "../../con
 import { givenPeer, isShared } from "../../config/peer.ts";
 import type { Config } from "../../config/schema.ts";
 import { openConfiguredStore } from "../store_retry.ts";
-import { asksForKeys, hasKeylessPort } from "./open_cluster.ts";
+import { hasKeylessPort } from "./open_cluster.ts";
+import { asksForKeys } from "./required_keys.ts";
 import { ownAddress } from "./own_address.ts";
 
 /** Held until the process ends. */
@@ -39,7 +40,7 @@ async function isSuccessor(config: Config): Promise<boolean> {
   // The node gives the store's warnings when it opens it for good.
   const store = await openConfiguredStore({ config, log: () => {} }, undefined);
   try {
-    return await asksForKeys(config, store);
+    return await asksForKeys({ config }, store);
   } finally {
     await store.close();
   }

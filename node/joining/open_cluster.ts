@@ -2,14 +2,10 @@
  * Decides whether a node listens for other nodes. One that doesn't loads none of the cluster's modules.
  * @module
  */
-import { API_KEY_KIND, LABEL_API_KEY } from "../../actors/api_key/behaviour.ts";
 import { isShared, LOOPBACK_PEER } from "../../config/peer.ts";
-import { requiresAuthentication } from "../../config/relations.ts";
 import type { Config } from "../../config/schema.ts";
 import { Fault } from "../../runtime/fault.ts";
-import type { Store } from "../../runtime/store/port.ts";
 import type { NodeCluster, NodeClusterOptions } from "../cluster.ts";
-import { untilReachable } from "../store_retry.ts";
 
 /** The node's part in a cluster, or else why it has none, and what to do about that. */
 export type Joining =
@@ -21,8 +17,7 @@ export const NEEDS_CLUSTER_KEY = "its API asks for keys, so its links need one t
   "security.curve on all nodes (orrery keygen creates the key)";
 
 export async function openCluster(
-  store: Pick<Store, "find">,
-  options: NodeClusterOptions & { readonly giveUp?: AbortSignal },
+  options: NodeClusterOptions & { readonly asksForKeys: boolean },
 ): Promise<Joining> {
   const { peer, seeds, roles } = options.config.node;
   if (peer === null) return { whyAlone: 'node.peer is null: remove it, or set it to "auto"' };
@@ -34,10 +29,7 @@ export async function openCluster(
     const message = `a node with seeds or a single role needs a cluster, but ${whyAlone}`;
     throw new Fault("transport.open", "mismatch", { message });
   };
-  const { config } = options;
-  if (hasKeylessPort(config) && await untilReachable(options, () => asksForKeys(config, store))) {
-    return alone(NEEDS_CLUSTER_KEY);
-  }
+  if (hasKeylessPort(options.config) && options.asksForKeys) return alone(NEEDS_CLUSTER_KEY);
   try {
     return { cluster: await NodeCluster.open(LOOPBACK_PEER, options) };
   } catch (error) {
@@ -66,20 +58,4 @@ export async function guardKeylessPort(
 /** Tells whether nobody has asked for its port for other nodes, and no key protects that. */
 export function hasKeylessPort({ node, security }: Config): boolean {
   return node.peer === "auto" && security.curve === null;
-}
-
-/** Tells whether the API does, by its configuration or by a stored key. */
-export async function asksForKeys(
-  { security }: Config,
-  store: Pick<Store, "find">,
-): Promise<boolean> {
-  if (requiresAuthentication(security)) return true;
-  const query = { kind: API_KEY_KIND, labels: [LABEL_API_KEY], indexOnly: true, limit: 100 };
-  for (let next = {};;) {
-    const { snapshots, cursor } = await store.find({ ...query, order: "newest", ...next });
-    // Only revoked keys expire.
-    if (snapshots.some(({ index }) => index.expireAtMs === null)) return true;
-    if (cursor === null) return false;
-    next = { cursor };
-  }
 }

@@ -21,6 +21,12 @@ import type { Revision, Snapshot } from "../../runtime/snapshot.ts";
 import { type Principal, SCOPES } from "../access/permissions.ts";
 import { type KeyEntry, KeyRing, principalOf } from "./key_ring.ts";
 
+/** Adds a key without a node, and without another key. */
+export const ADD_KEY_COMMAND = "orrery prepare-store --add-key NAME";
+
+export const NO_VALID_KEY = "the store requires API keys, but none is valid: stop the node, run " +
+  `\`${ADD_KEY_COMMAND}\` with its flags, and start it again`;
+
 /** A stored key as of one commit; it travels between nodes. */
 export interface KeyUpdate extends Revision {
   readonly entry: KeyEntry;
@@ -90,6 +96,17 @@ export class KeyCache {
   /** Whether who calls must show something (keys.B4). */
   get asked(): boolean {
     return this.#asked;
+  }
+
+  /** Asks for keys from now on, even if there is none. */
+  require(): void {
+    this.#asked = true;
+  }
+
+  /** Whether there is a key that hasn't expired. */
+  get hasValidKey(): boolean {
+    const nowMs = this.#clock.wallMs();
+    return this.#held.values().some(({ principal }) => (principal.untilMs ?? Infinity) > nowMs);
   }
 
   /** Resolves once there is a key. */
