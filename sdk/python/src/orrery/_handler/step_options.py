@@ -209,7 +209,7 @@ class UndoCall:
         """
         if self.payload_of is not None:
             result, stored = self.payload_of(result if stored is None else parse(stored)), None
-        text = stored or payload_text(result, "the payload")
+        text = stored or payload_text(result, "the payload", keeps_non_finite=True)
         handler = self.job if isinstance(self.job, Handler) else _task_named(self.job)
         if handler is None or (misfit := _misfit(handler, text)) is None:
             return text, None

@@ -138,9 +138,9 @@ def child_request(job: Handler[Any, Any] | str, options: ChildOptions) -> tuple[
     return request["name"], to_text(untraced(request), "an option")
 
 
-def payload_text(payload: object, what: str) -> str:
+def payload_text(payload: object, what: str, keeps_non_finite: bool = False) -> str:
     """A lower setting is for the node to apply."""
-    if why := why_too_large(text := to_text(payload, what)):
+    if why := why_too_large(text := to_text(payload, what, keeps_non_finite)):
         raise ValueError(f"{what} {why}")
     return text
 

@@ -4,6 +4,10 @@ import json
 from decimal import Decimal
 from typing import Any
 
+NAN = '{"NaN":0e0}'
+"""The JSON of NaN in steps and results. No other value is written so, not even within a text."""
+_INFINITIES = ("1e999", "-1e999")
+
 
 class Number(float):
     """A number whose text has digits that a float doesn't keep, as in 12.50."""
@@ -22,6 +26,8 @@ def _number(text: str) -> float:
     # A float keeps any 15 digits, but no zero at the end.
     if len(text) < 16 and text[-1] != "0" and "e" not in text and "E" not in text:
         return number
+    if text in _INFINITIES:
+        return number
     shortest = repr(number)
     try:
         is_kept = shortest == text or Decimal(shortest).as_tuple() == Decimal(text).as_tuple()
@@ -34,7 +40,9 @@ _DECODER = json.JSONDecoder(parse_float=_number)
 
 
 def parse(text: str | bytes) -> Any:
-    return _DECODER.decode(text if isinstance(text, str) else text.decode("utf-8", "surrogatepass"))
+    if not isinstance(text, str):
+        text = text.decode("utf-8", "surrogatepass")
+    return _DECODER.decode(text.replace(NAN, "NaN"))
 
 
 def with_plain_floats(data: Any) -> Any:

@@ -5,6 +5,7 @@ import json
 import math
 from collections import deque
 from collections.abc import Container, Mapping
+from contextvars import ContextVar
 from enum import Enum
 from typing import Any
 
@@ -12,10 +13,13 @@ from .classes import values_of
 from .problems import Unwritable, name_of
 from .texts import text_type_of
 
+_LISTS = (list, tuple, set, frozenset, deque)
 _MASK = "**********"
 """What pydantic writes for a secret."""
 
 encode = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":")).encode
+
+refuses_non_finite = ContextVar("orrery_refuses_non_finite", default=True)
 
 
 def why_unwritable(error: Exception, what: str, root: str = "") -> str:
@@ -37,7 +41,7 @@ def to_data(value: Any, is_typed: bool = False, sorts: bool = False) -> Any:
     if issubclass(kind, list | tuple):
         return _list(value, is_typed or hasattr(kind, "_fields"), sorts)
     if issubclass(kind, float):
-        if not math.isfinite(value):
+        if not math.isfinite(value) and refuses_non_finite.get():
             raise Unwritable("is NaN or infinite. Send None or a Decimal instead")
         return float.__float__(value)
     if issubclass(kind, str | int):
@@ -87,7 +91,13 @@ def is_lazy_text(value: object) -> bool:
 def dump_model(model: Any, sorts: bool = False, reveals: bool = True) -> Any:
     try:
         data = model.model_dump(mode="json", by_alias=True)
-        if reveals and _MASK in repr(data):
+        shown = repr(data)
+        if "None" in shown:
+            with contextlib.suppress(TypeError):
+                original = model.model_dump(by_alias=True)
+                if "nan" in (text := repr(original)) or "inf" in text:
+                    data = _with_non_finite(data, original)
+        if reveals and _MASK in shown:
             return _mend(data, model.model_dump(by_alias=True), sorts)
         if sorts:
             # A set of models can't be dumped as Python values, and keeps its order.
@@ -101,15 +111,24 @@ def dump_model(model: Any, sorts: bool = False, reveals: bool = True) -> Any:
     return data
 
 
+def _with_non_finite(data: Any, original: Any) -> Any:
+    """Where pydantic has no annotation, it writes None for NaN and the infinities."""
+    if data is None and isinstance(original, float) and not math.isfinite(original):
+        return original
+    if isinstance(data, list) and isinstance(original, _LISTS) and len(data) == len(original):
+        return [_with_non_finite(*pair) for pair in zip(data, original, strict=True)]
+    if isinstance(data, dict) and isinstance(original, Mapping) and len(data) == len(original):
+        pairs = zip(data.items(), original.values(), strict=True)
+        return {key: _with_non_finite(item, value) for (key, item), value in pairs}
+    return data
+
+
 def _mend(data: Any, original: Any, sorts: bool) -> Any:
     """Puts secrets in place of their masks. `original` is the model's dump as Python values."""
     if data == _MASK and hasattr(original, "get_secret_value"):
         secret = original.get_secret_value()
         return secret.decode() if isinstance(secret, bytes) else to_data(secret, True)
-    is_list = isinstance(data, list) and isinstance(
-        original, list | tuple | set | frozenset | deque
-    )
-    if is_list and len(data) == len(original):
+    if isinstance(data, list) and isinstance(original, _LISTS) and len(data) == len(original):
         items = [_mend(*pair, sorts) for pair in zip(data, original, strict=True)]
         return (
             sorted(items, key=encode) if sorts and isinstance(original, set | frozenset) else items

@@ -20,6 +20,8 @@ _CLASS = "pythonClass"
 _RESPONSE_STATUS = "responseStatus"
 _OMITTED = "omittedFields"
 _NONE = "noneFields"
+_NUMBERS = "numberFields"
+"""Names the integers that are stored as text, because a node would round them."""
 _ATTRIBUTES_MAX = 14
 _DETAILS_MAX = 18
 """A node keeps 20, and two are the lists of names."""
@@ -45,6 +47,8 @@ def step_error_report(error: BaseException) -> dict[str, Any]:
         **({_RESPONSE_STATUS: status} if isinstance(status, int) else {}),
         **dict(plain[:_ATTRIBUTES_MAX]),
     }
+    if long := {key: str(value) for key, value in details.items() if _is_long(value)}:
+        details = {_NUMBERS: " ".join(long)} | details | long
     details = dict(list(details.items())[:_DETAILS_MAX])
     details[_OMITTED] = " ".join(_omitted(error, described["message"], details))
     if empty := [key for key, value in vars(error).items() if value is None]:
@@ -62,6 +66,9 @@ def copy_of_step_error(
     omitted = {*details.pop(_OMITTED, "").split()}
     omitted |= {key for key, value in details.items() if _REDACTED in str(value)}
     details = dict.fromkeys(details.pop(_NONE, "").split()) | details
+    for key in details.pop(_NUMBERS, "").split():
+        with contextlib.suppress(KeyError, ValueError):
+            details[key] = int(details[key])
 
     def note_read(name: str, is_missing: bool) -> None:
         if name in omitted or (is_missing and not is_listed):
@@ -111,7 +118,8 @@ def _omitted(error: BaseException, message: str, details: Mapping[str, Any]) -> 
     )
     for name in dict.fromkeys(["__cause__", "__context__", *vars(error), *slots]):
         value = attribute(error, name)
-        is_kept = (name in details or name == "code") and _arrives_unchanged(value)
+        is_stored = not _is_long(value) if name == "code" else name in details
+        is_kept = is_stored and _arrives_unchanged(value)
         if not (value is None or is_kept or (name == "response" and _RESPONSE_STATUS in details)):
             yield name
 
@@ -119,7 +127,11 @@ def _omitted(error: BaseException, message: str, details: Mapping[str, Any]) -> 
 def _arrives_unchanged(value: Any) -> bool:
     if type(value) is str:
         return len(value) <= _UNCUT_CHARS_MAX
-    return type(value) in (int, bool) and abs(value) <= 2**53
+    return type(value) in (int, bool)
+
+
+def _is_long(value: object) -> bool:
+    return isinstance(value, int) and abs(value) > 2**53
 
 
 def _watched(original: Any, note_read: Callable[[str, bool], None], **members: object) -> Any:

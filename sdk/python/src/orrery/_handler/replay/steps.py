@@ -224,7 +224,8 @@ class Steps:
         with self._attempt.lock:
             step.has_returned = step.has_ended_try = True
         try:
-            text = to_text(result, f'the result of the step "{step.name}"')
+            what = f'the result of the step "{step.name}"'
+            text = to_text(result, what, keeps_non_finite=True)
         except UnsendableError:
             self._store_undo_alone(self._undo_report(step, result, None))
             raise
@@ -431,7 +432,7 @@ class Steps:
         if step.undo is not None:
             text = None
             with suppress(UnsendableError):
-                text = to_text(result, "the result")
+                text = to_text(result, "the result", keeps_non_finite=True)
             undo = self._undo_report(step, result, text)
             self._store_undo_alone(undo and undo | {"dropped": True})
 
