@@ -43,7 +43,7 @@ export function notesOf(config: Config): readonly string[] {
 }
 
 /** The fields that have no effect, because they need another one. */
-function* idleFields({ defaults, handlers, namespaces }: Config): Iterable<string> {
+function* idleFields({ defaults, handlers }: Config): Iterable<string> {
   if (handlers.inline.length > 0 && handlers.permissionsCap === null) {
     yield "handlers.inline has no effect without handlers.permissionsCap, so any handler may run " +
       "inline; set a cap, or remove the list";
@@ -52,10 +52,6 @@ function* idleFields({ defaults, handlers, namespaces }: Config): Iterable<strin
   if (handlers.stepsRestartTimeout && handlers.timeoutMs === null && defaults === null) {
     yield "handlers.stepsRestartTimeout has no effect without handlers.timeout, because steps " +
       "never restart the timeout of a handler or a job; set handlers.timeout";
-  }
-  for (const [name, { strictStorage, storageMiB }] of Object.entries(namespaces)) {
-    if (!strictStorage || storageMiB !== null) continue;
-    yield `namespaces.${name}.strictStorage has no effect without a quota; set storageMiB there`;
   }
 }
 

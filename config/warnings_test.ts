@@ -9,15 +9,12 @@ function warningsOf(file: object): readonly string[] {
 
 Deno.test("a field that has no effect without another one gets a warning", () => {
   const handlers = { inline: ["hello"], stepsRestartTimeout: true };
-  const idle = { handlers, namespaces: { shop: { strictStorage: true } } };
+  const idle = { handlers };
   assert.deepEqual(
     warningsOf(idle).map((text) => text.split(" has no effect")[0]),
-    ["handlers.inline", "handlers.stepsRestartTimeout", "namespaces.shop.strictStorage"],
+    ["handlers.inline", "handlers.stepsRestartTimeout"],
   );
-  const effective = {
-    handlers: { ...handlers, permissionsCap: {}, timeout: "5m" },
-    namespaces: { shop: { strictStorage: true, storageMiB: 1 } },
-  };
+  const effective = { handlers: { ...handlers, permissionsCap: {}, timeout: "5m" } };
   assert.deepEqual(warningsOf(effective), []);
   assert.deepEqual(warningsOf({ defaults: "0.10", handlers: { timeout: "none" } }), []);
 });

@@ -20,7 +20,6 @@ import type { TimedTarget } from "../actors/timed_pause/state.ts";
 import type { ActorHost } from "../actors/host_driver.ts";
 import { timedPauseBehaviour } from "../actors/timed_pause/behaviour.ts";
 import { updatedQueue } from "../actors/queue/state.ts";
-import { strictNamespacesOf } from "../actors/job/quota/quota_counter.ts";
 import { Quotas } from "../actors/job/quota/quotas_driver.ts";
 import { slotsOf } from "../config/roles.ts";
 import type { Config } from "../config/schema.ts";
@@ -66,14 +65,12 @@ export function quotasOf(
   { clock, store }: { readonly clock: Clock; readonly store: Pick<Store, "tallies"> },
 ): Quotas {
   const storage = Object.entries(namespaces)
-    .flatMap(([namespace, { storageMiB: mib, strictStorage: isStrict }]) =>
-      mib === null ? [] : [{ namespace, mib, isStrict }]
-    );
-  const strict = strictNamespacesOf(storage);
+    .flatMap(([namespace, { storageMiB: mib }]) => mib === null ? [] : [{ namespace, mib }]);
+  const limited = storage.map(({ namespace }) => namespace);
   const tallies = async () => {
-    if (strict.length === 0) return await store.tallies(JOB_KIND);
+    if (limited.length === 0) return await store.tallies(JOB_KIND);
     const [jobs, flows] = await Promise.all([store.tallies(JOB_KIND), store.tallies(FLOW_KIND)]);
-    return withKeptOutcomes(jobs, flows, strict);
+    return withKeptOutcomes(jobs, flows, limited);
   };
   return new Quotas({ clock, storage, tallies });
 }

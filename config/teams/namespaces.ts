@@ -19,12 +19,6 @@ const quotas = z.strictObject({
       "Storage quota for the namespace's payloads, results, checkpoints and streams; null: no limit.",
     unit: "MiB",
   }),
-  strictStorage: field(z.boolean().default(false), {
-    description:
-      "Also count the results that upfront flows keep, and refuse an amended checkpoint that " +
-      "exceeds the quota.",
-    relation: "Only matters with `namespaces.*.storageMiB`.",
-  }),
 });
 
 export const namespaces = field(z.record(namespace, quotas).default({}), {

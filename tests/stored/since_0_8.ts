@@ -320,8 +320,11 @@ async function assertGoesOn(opened: Opened): Promise<void> {
 export const SINCE_0_8: Addition = {
   since: "0.8.0",
   files: { "handlers/repairs.ts": HANDLERS },
-  config: { namespaces: { archive: { storageMiB: 1, strictStorage: true } } },
-  releaseConfig: { jobs: { freshIdempotencyKeys: true, strictSignalKeys: true } },
+  config: { namespaces: { archive: { storageMiB: 1 } } },
+  releaseConfig: {
+    jobs: { freshIdempotencyKeys: true, strictSignalKeys: true },
+    namespaces: { archive: { storageMiB: 1, strictStorage: true } },
+  },
   read: [
     ...[...FAN_OUTS, "paying", "signing", "voting", "insisting"]
       .flatMap((id) => [`/job/${id}`, `/job/${id}/timeline`]),

@@ -59,10 +59,8 @@ Deno.test("a refused amendment doesn't release the job's key", async () => {
   assert.equal((await client.findUnique("k"))?.id, job.id);
 });
 
-Deno.test("amended checkpoints count against a strict storage quota, and can always be removed", async () => {
-  const { ask } = virtualNode(NOW, {
-    namespaces: { tiny: { storageMiB: 1, strictStorage: true } },
-  });
+Deno.test("amended checkpoints count against a storage quota, and can always be removed", async () => {
+  const { ask } = virtualNode(NOW, { namespaces: { tiny: { storageMiB: 1 } } });
   const ids = Array.from({ length: 30 }, (_, at) => `j${at}`);
   await ask("POST /jobs", ids.map((id) => ({ id, name: "work", queue: "tiny", delay: "1h" })));
   let taken = 0;
@@ -73,17 +71,8 @@ Deno.test("amended checkpoints count against a strict storage quota, and can alw
     }
   }, /storage-full/);
   assert.equal(taken, 15);
+  await ask("POST /job/j1/amend", { checkpoint: "y".repeat(65_000) });
   await ask("POST /job/j0/amend", { checkpoint: null });
-});
-
-Deno.test("without strictStorage, a full namespace accepts amended checkpoints", async () => {
-  const { ask } = virtualNode(NOW, { namespaces: { tiny: { storageMiB: 1 } } });
-  const job = { name: "work", queue: "tiny", delay: "1h" };
-  const ids = Array.from({ length: 30 }, (_, at) => `j${at}`);
-  await ask("POST /jobs", ids.map((id) => ({ id, ...job })));
-  for (const id of ids) {
-    await assert.doesNotReject(ask(`POST /job/${id}/amend`, { checkpoint: "x".repeat(65_000) }));
-  }
 });
 
 Deno.test("a purged job has used its throttle's period only if it had started", async () => {

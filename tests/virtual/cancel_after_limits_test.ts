@@ -17,7 +17,7 @@ const ORDER: JobDefinition<never> = {
 
 for (const full of ["quota", "store"]) {
   Deno.test(`at a full ${full}, cancelAfter stops a job and its child, and its undo runs`, async () => {
-    const namespaces = { team: { storageMiB: 1, strictStorage: true } };
+    const namespaces = { team: { storageMiB: 1 } };
     const node = await deadlineNode([ORDER], { namespaces });
     const { add, all, ask, cancelsAt, pass, send, until, world: { store } } = node;
     const atMs = endOf(await add("a", "order", { queue: "team" }));

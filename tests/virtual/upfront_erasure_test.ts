@@ -105,9 +105,9 @@ Deno.test("a purge that breaks off after any write starts nothing, and its repet
   }
 });
 
-function nodeWithQuota(strictStorage: boolean) {
+function nodeWithQuota() {
   const { flow, apply, world: { clock } } = removalNode({
-    namespaces: { default: { storageMiB: 1, strictStorage } },
+    namespaces: { default: { storageMiB: 1 } },
   });
   const submit = async (id: string) => {
     // The last count must grow old, which it doesn't when the wall clock jumps.
@@ -121,13 +121,8 @@ function nodeWithQuota(strictStorage: boolean) {
   return { submit, apply };
 }
 
-Deno.test("kept results don't count for an ordinary storage quota", async () => {
-  const { submit } = nodeWithQuota(false);
-  for (const id of ["a", "b", "c", "d"]) await assert.doesNotReject(submit(id));
-});
-
-Deno.test("kept results count for a strict storage quota until they are erased", async () => {
-  const { submit, apply } = nodeWithQuota(true);
+Deno.test("kept results count for a storage quota until they are erased", async () => {
+  const { submit, apply } = nodeWithQuota();
   for (const id of ["a", "b", "c"]) await submit(id);
   await assert.rejects(submit("d"), /storage quota of 1 MiB/);
   await apply("purge", { ids: ["a2"], descendants: true });

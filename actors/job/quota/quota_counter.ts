@@ -24,12 +24,6 @@ import { ControlBounds } from "./control_bounds.ts";
 export interface StorageQuota {
   readonly namespace: string;
   readonly mib: number;
-  /** The setting `strictStorage`. */
-  readonly isStrict?: boolean;
-}
-
-export function strictNamespacesOf(storage: readonly StorageQuota[]): string[] {
-  return storage.filter(({ isStrict }) => isStrict).map(({ namespace }) => namespace);
 }
 
 /** The fields of a job that decide about its quotas. */
@@ -98,11 +92,9 @@ export class QuotaCounter {
   #since = new Map<string, QueueLoad>();
   /** MiB by namespace. */
   readonly #storage: ReadonlyMap<string, number>;
-  readonly #strict: readonly string[];
   readonly #control: ControlBounds;
 
   constructor(storage: readonly StorageQuota[]) {
-    this.#strict = strictNamespacesOf(storage);
     this.#storage = new Map(storage.map(({ namespace, mib }) => [namespace, mib]));
     this.#control = new ControlBounds(this.#storage);
   }
@@ -183,9 +175,6 @@ export class QuotaCounter {
     }
     // So far it has counted for no quota.
     if (isRemoteControl(before)) before = { queue: "", payload: "" };
-    if (!covers(this.#strict, after.queue)) {
-      [before, after] = [{ ...before, checkpoint: "" }, { ...after, checkpoint: "" }];
-    }
     const full = this.#fullStorage(
       [after],
       (namespace) => bytesIn(namespace, [after]) - bytesIn(namespace, [before]),
