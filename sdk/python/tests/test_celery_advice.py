@@ -9,7 +9,6 @@ from typing import Any
 import pytest
 
 import orrery
-from orrery.testing import TestNode
 
 untyped_task: Any = orrery.task
 
@@ -150,19 +149,3 @@ def test_django_reports_what_is_left_of_celery(files: dict[str, str], tmp_path: 
 )
 def test_django_is_silent_while_celery_is_in_use(files: dict[str, str], tmp_path: Path) -> None:
     assert "no issues" in check(tmp_path, files)
-
-
-def test_a_retry_that_revoke_leaves_is_announced_once(caplog: pytest.LogCaptureFixture) -> None:
-    @orrery.task("revoked-too-late", retry={"base": "1h"})
-    def flaky() -> None:
-        raise ConnectionError
-
-    with TestNode(raise_failures=False) as node:
-        jobs = [flaky.apply_async() for _ in range(3)]
-        node.run()
-        flaky.apply_async().revoke()
-        jobs[0].revoke(terminate=True)
-        assert "was not revoked" not in caplog.text
-        orrery.revoke([job.id for job in jobs])
-        assert [job.state for job in jobs] == ["REVOKED", "RETRY", "RETRY"]
-    assert caplog.text.count("A job of revoked-too-late was not revoked") == 1

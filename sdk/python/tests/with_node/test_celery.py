@@ -205,20 +205,63 @@ def test_revoke_cancels_only_what_has_not_started() -> None:
         assert (waiting.state, started.state) == ("REVOKED", "SUCCESS")
 
 
-def test_only_terminate_revokes_a_retry_that_waits() -> None:
-    sent = fail.options(retry={"attempts": 2, "base": "1h", "on": ["OSError"]}).apply_async([False])
-    until(lambda: sent.state == "RETRY")
-    for terminate, state in [(False, "RETRY"), (True, "REVOKED")]:
-        sent.revoke(terminate=terminate)
-        assert sent.state == state
+IN_AN_HOUR: orrery.Retry = {"attempts": 2, "base": "1h", "on": ["OSError"]}
 
 
-def test_with_celerys_calls_revoke_drops_a_retry_that_waits() -> None:
-    orrery.configure_tasks(calls="celery")
-    sent = fail.options(retry={"attempts": 2, "base": "1h", "on": ["OSError"]}).apply_async([False])
+@pytest.mark.parametrize(
+    "revoke",
+    [
+        lambda job: job.revoke(),
+        lambda job: orrery.AsyncResult(job.id).revoke(),
+        lambda job: orrery.revoke([job.id]),
+        lambda job: orrery.GroupResult([job]).revoke(),
+    ],
+    ids=["delay", "AsyncResult", "control", "GroupResult"],
+)
+def test_revoke_drops_a_retry_that_waits_but_the_clients_leaves_it(revoke: Any) -> None:
+    sent: Any = fail.options(retry=IN_AN_HOUR).delay(False)
     until(lambda: sent.state == "RETRY")
+    assert orrery.default_client().job(sent.id).revoke().state == "retrying"
+    revoke(sent)
+    assert sent.get().state == "cancelled"
+
+
+def test_revoke_drops_a_retry_that_is_due_and_held_back() -> None:
+    queue = f"held-{uuid.uuid4().hex}"
+    sent = fail.options(retry=IN_AN_HOUR, queue=queue).apply_async([False])
+    until(lambda: sent.state == "RETRY")
+    orrery.default_client().request("PUT", f"/queue/{queue}", {"paused": True})
+    assert sent.job.run_now().state == "pending"
     sent.revoke()
     assert sent.state == "REVOKED"
+
+
+def test_a_revoked_retry_ends_its_chain() -> None:
+    last = (fail.options(retry=IN_AN_HOUR).si(False) | show.si("a")).apply_async()
+    until(lambda: last.parent.state == "RETRY")
+    last.parent.revoke()
+    until(last.ready)
+    assert (last.parent.state, last.state) == ("REVOKED", "REVOKED")
+
+
+@pytest.mark.parametrize("is_due", [False, True])
+def test_revoke_leaves_a_workflow_that_waits_after_a_retry(is_due: bool) -> None:
+    name = f"waits-{uuid.uuid4().hex}"
+
+    @orrery.handler(name, retry={"base": "1ms"})
+    def waits(ctx: orrery.Context, _: None) -> None:
+        if ctx.attempt == 1:
+            raise OSError
+        ctx.wait_for("go")
+
+    job = orrery.default_client().submit(waits, None)
+    with orrery.Worker([waits]):
+        until(lambda: job.get().state == "scheduled")
+    if is_due:
+        job.signal("go")
+        until(lambda: job.get().state == "pending")
+    orrery.AsyncResult(job).revoke()
+    assert not job.get().finished
 
 
 @pytest.mark.parametrize(("calls", "state"), [("orrery", "FAILURE"), ("celery", "REVOKED")])

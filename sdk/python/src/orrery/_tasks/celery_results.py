@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import functools
-import logging
 import time
 from collections.abc import Iterable, Iterator
 from datetime import datetime
@@ -23,8 +21,6 @@ from .expiry import EXPIRED
 from .flow_jobs import FlowJob
 
 R = TypeVar("R")
-
-logger = logging.getLogger("orrery")
 
 _STATES = {
     "running": "STARTED",
@@ -130,7 +126,7 @@ class _Outcome(Generic[R]):
     def _revoke(self, terminate: bool) -> Job:
         """Raises a `RefusedError` for an unknown job."""
         job = None if terminate else self._handle.revoke()
-        if job is None or (job.state == "retrying" and task_settings.calls == "celery"):
+        if job is None or _waits_for_retry(job):
             with _ignoring("conflict"):  # It has finished.
                 return self._handle.cancel()
             return self._handle.get()
@@ -225,13 +221,12 @@ class AsyncResult(_Outcome[R]):
     wait = get
 
     def revoke(self, *, terminate: bool = False, signal: str | Signals | None = None) -> None:
-        """Cancels the job unless it has started; with `terminate`, unless it has finished.
+        """Cancels a job that waits for its start or for a retry; with `terminate`, also any other.
 
         `signal` has no effect: the job is told to stop, and its process is killed after `grace`.
         """
         with _ignoring("not-found"):
-            if (job := self._revoke(terminate)).state == "retrying":
-                _warn_of_retry(job.name)
+            self._revoke(terminate)
             return
         with _ignoring("not-found", "conflict"):
             if self._in_flow is not None and not self._in_flow.revoke(terminate):
@@ -288,15 +283,9 @@ class GroupResult(list[Any]):
             one.forget()
 
 
-@functools.lru_cache
-def _warn_of_retry(name: str) -> None:
-    """The cache keeps this from being logged for every job."""
-    logger.warning(
-        "A job of %s was not revoked, because it has already started, so its retry will run. To"
-        ' drop retries too, pass terminate=True, or set calls="celery" (CALLS in Django)',
-        name,
-        extra={"orrery_job_name": name},
-    )
+def _waits_for_retry(job: Job) -> bool:
+    """A retry that is due is `pending`. A workflow that is due after a wait has no error."""
+    return job.state == "retrying" or (job.state == "pending" and job.error is not None)
 
 
 def result_of_delay[R](job: JobHandle[R]) -> Any:
