@@ -97,6 +97,54 @@ def test_a_job_waits_for_the_commits_of_all_databases(
     assert (len(orrery_node.submitted()), caplog.text) == (2, "")
 
 
+def test_a_savepoint_of_another_database_drops_only_its_own_job(orrery_node: TestNode) -> None:
+    with transaction.atomic(), transaction.atomic(using="orders"):
+        store.delay_on_commit("kept")
+        with transaction.atomic(using="orders"):
+            read.delay_on_commit()
+            transaction.set_rollback(True, using="orders")
+    orrery_node.assert_submitted(store, "kept")
+    orrery_node.assert_not_submitted(read)
+
+
+def test_djangos_on_commit_ignores_the_other_database(orrery_node: TestNode) -> None:
+    with transaction.atomic(using="orders"):
+        with transaction.atomic():
+            transaction.on_commit(lambda: store.delay("a"), using="default")
+        transaction.set_rollback(True, using="orders")
+    orrery_node.assert_submitted(store, "a")
+
+
+def test_a_manual_transaction_is_refused_because_django_never_tells_its_commit(
+    orrery_node: TestNode,
+) -> None:
+    for alias in ("default", "orders"):
+        transaction.set_autocommit(False, using=alias)
+        try:
+            with pytest.raises(transaction.TransactionManagementError, match="manual transaction"):
+                store.delay_on_commit("a")
+        finally:
+            transaction.rollback(using=alias)
+            transaction.set_autocommit(True, using=alias)
+    orrery_node.assert_not_submitted()
+
+
+def test_the_flag_timeout_wins_over_the_setting() -> None:
+    for flags, timeout in [([], "1m"), (["--timeout=2m"], "120000ms")]:
+        with (
+            override_settings(ORRERY={"TIMEOUT": "1m"}),
+            mock.patch("orrery.Worker.run", autospec=True) as run,
+        ):
+            call_command("orrery_worker", *flags)
+        declared = run.call_args.args[0]._description["handlers"]
+        assert [one["timeout"] for one in declared if one["name"] == store.name] == [timeout]
+
+
+def test_an_unknown_keyword_of_the_test_node_names_the_upgrade_page() -> None:
+    with pytest.raises(TypeError, match=r"'inherit_retry'.*docs/upgrades\.md"):
+        orrery.django.testing.TestNode(inherit_retry=True)  # type: ignore[call-arg]
+
+
 def test_a_projects_mock_of_on_commit_gets_the_submission(orrery_node: TestNode) -> None:
     at_once = mock.patch("django.db.transaction.on_commit", lambda callback: callback())
     with at_once, transaction.atomic():

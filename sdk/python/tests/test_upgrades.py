@@ -42,3 +42,23 @@ def test_an_unknown_flag_is_refused_with_the_upgrade_page(
     with pytest.raises(SystemExit, match="2"):
         main(["tasks", "--exit-when-refused"])
     assert "--exit-when-refused. After an upgrade, see docs/upgrades.md" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize(
+    ("call", "name"),
+    [
+        (worker, "exit_when_refused"),
+        (TestNode, "inherit_retry"),
+        (orrery.configure_tasks, "on_commit"),
+    ],
+)
+def test_an_unknown_keyword_is_refused_with_the_upgrade_page(
+    call: Callable[..., object], name: str
+) -> None:
+    with pytest.raises(TypeError, match=rf"no argument '{name}'\. After an upgrade, see docs/upg"):
+        call(**{name: True})
+
+
+def test_a_misspelled_keyword_gets_the_right_one() -> None:
+    with pytest.raises(TypeError, match=r"^Worker has no argument 'queue'\. Did you mean 'queues'"):
+        worker(queue="mail")

@@ -7,13 +7,14 @@ import threading
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
+from unittest import mock
 
 import pytest
 from test_worker import LEASE, Node, eventually, serve
 
 import orrery
 from orrery._client.default_client import redirected
-from orrery._command import add_worker_arguments, main, worker_options
+from orrery._command import add_worker_arguments, main, replay_main, worker_options
 
 
 class LateNode(Node):
@@ -82,15 +83,25 @@ def test_run_outlasts_a_proxy_without_nodes_and_a_refusal_after_its_start(
         assert node.reports
 
 
-def test_a_worker_in_the_background_logs_that_refusal_and_goes_on(
+def test_that_refusal_ends_a_worker_in_the_background_whose_stop_raises_it(
     caplog: pytest.LogCaptureFixture,
 ) -> None:
-    with serving(LateNode(503, 401, 401, 200)) as node:
+    with serving(LateNode(503, 401)) as node:
+        worker = orrery.Worker([idle], url=node.url, lease=LEASE)
+        with pytest.raises(orrery.RefusedError, match="401"), worker:
+            assert eventually(lambda: "The worker stops" in caplog.text and not worker._session)
+        worker.stop()
+        node.statuses = [200]  # type: ignore[attr-defined]
+        node.add("idle", 1)
+        with worker:
+            assert eventually(lambda: node.reports)
+
+
+def test_a_worker_in_the_background_outlasts_a_restart_and_a_rotation_of_keys() -> None:
+    with serving(LateNode(200, 503, 401, 400, 200)) as node:
         node.add("idle", 1)
         with orrery.Worker([idle], url=node.url, lease=LEASE):
             assert eventually(lambda: node.reports)
-    [error] = [one.message for one in caplog.records if one.levelname == "ERROR"]
-    assert "401" in error
 
 
 @pytest.mark.parametrize("revision", [{"revision": 6}, {}])
@@ -121,6 +132,29 @@ def test_a_stray_comma_adds_no_address(text: str) -> None:
     parser = argparse.ArgumentParser()
     add_worker_arguments(parser)
     assert worker_options(parser.parse_args(["--url", text]))["url"] == ["http://a", "http://b"]
+
+
+def test_a_refusal_by_a_late_node_ends_the_command(
+    project: str, capsys: pytest.CaptureFixture[str]
+) -> None:
+    with serving(LateNode(503, 403)) as node, redirected(node.url):
+        assert main([project, "--url", node.url]) == 1
+    assert "403" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize(("timeout", "declared"), [("90s", "90000ms"), ("none", None)])
+def test_the_flag_timeout_is_the_default_of_handlers(timeout: str, declared: str | None) -> None:
+    add_worker_arguments(parser := argparse.ArgumentParser())
+    flags = parser.parse_args(["--defaults", "0.10", "--timeout", timeout])
+    description: Any = orrery.Worker([idle], **worker_options(flags))._description
+    assert description["handlers"][0].get("timeout") == declared
+
+
+def test_the_flag_timeout_of_a_trial_limits_only_its_replays(project: str) -> None:
+    with mock.patch("orrery.Worker.replay", autospec=True, side_effect=ValueError) as replay:
+        replay_main([project, "--timeout", "3s"])
+    assert replay.call_args.kwargs == {"timeout": "3s"}
+    assert not any("timeout" in one for one in replay.call_args.args[0]._description["handlers"])
 
 
 def test_the_flag_key_is_explained(project: str, caplog: pytest.LogCaptureFixture) -> None:

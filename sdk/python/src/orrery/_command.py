@@ -7,7 +7,7 @@ import logging
 import os
 import sys
 import traceback
-from collections.abc import Sequence
+from collections.abc import Container, Sequence
 from typing import Any
 
 from ._client.default_client import configure, configured
@@ -47,6 +47,10 @@ _OPTIONS: dict[str, dict[str, Any]] = {
         "action": "append",
         "help": "such as shop.jobs.Audit; can be repeated",
     },
+    "timeout": {
+        "metavar": "DURATION",
+        "help": "of handlers that set none (default: none, which is no limit)",
+    },
     "defaults": {"metavar": "NAME", "help": "0.10: a default timeout of 10m, which steps restart"},
     "strict": {"action": "store_const", "const": True, "help": "has no effect"},
     "steps_restart_timeout": {
@@ -73,14 +77,18 @@ _OPTIONS: dict[str, dict[str, Any]] = {
 }
 
 
-def add_worker_arguments(parser: argparse.ArgumentParser) -> None:
+def add_worker_arguments(parser: argparse.ArgumentParser, without: Container[str] = ()) -> None:
     for name, settings in _OPTIONS.items():
-        parser.add_argument("--" + name.replace("_", "-"), **settings)
+        if name not in without:
+            parser.add_argument("--" + name.replace("_", "-"), **settings)
 
 
 def add_replay_arguments(parser: argparse.ArgumentParser) -> None:
+    """Those of a worker too, but `--timeout` limits a replay."""
+    add_worker_arguments(parser, without=["timeout"])
     parser.add_argument(
         "--timeout",
+        dest="replay_timeout",
         metavar="DURATION",
         default="10s",
         help="a job whose replay takes longer is skipped (default: 10s)",
@@ -108,7 +116,8 @@ def report_text(report: ReplayReport, as_json: bool) -> str:
 
 def worker_options(namespace: argparse.Namespace, is_whole_program: bool = True) -> dict[str, Any]:
     """The arguments of `Worker` that were given. Only a whole program is safe to run again."""
-    options = {name: value for name in _OPTIONS if (value := getattr(namespace, name)) is not None}
+    flags = vars(namespace)
+    options = {name: value for name in _OPTIONS if (value := flags.get(name)) is not None}
     if is_whole_program and is_fork_unsafe():
         options.setdefault("start_method", "spawn")
     if "url" in options:
@@ -127,6 +136,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     parser = argparse.ArgumentParser(
         "orrery-worker", description="Runs the tasks and handlers of modules, until it is stopped."
     )
+    add_worker_arguments(parser)
     worker = _worker(parser, _parse(parser, arguments))
     try:
         worker.run()
@@ -152,7 +162,7 @@ def replay_main(arguments: Sequence[str] | None = None) -> int:
         traceback.print_exc()
         return 2
     try:
-        report = worker.replay(timeout=namespace.timeout)
+        report = worker.replay(timeout=namespace.replay_timeout)
     except (OrreryError, ValueError) as error:
         print(f"orrery-replay: {error}", file=sys.stderr)
         return 2
@@ -165,7 +175,6 @@ def replay_main(arguments: Sequence[str] | None = None) -> int:
 
 def _parse(parser: argparse.ArgumentParser, arguments: Sequence[str] | None) -> argparse.Namespace:
     parser.add_argument("modules", nargs="+", metavar="MODULE", help="such as shop.tasks")
-    add_worker_arguments(parser)
     parser.add_argument(
         "--log-level",
         type=str.lower,

@@ -5,6 +5,8 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import Any, Literal, get_args
 
+from .._upgrades import refusing_unknown_keywords
+
 Ids = Literal["ulid", "uuid"]
 ArgumentChecks = Literal["raise", "warn"]
 Delivery = Literal["at-least-once", "at-most-once"]
@@ -49,6 +51,7 @@ class _Settings:
 task_settings = _Settings()
 
 
+@refusing_unknown_keywords
 def configure_tasks(
     *,
     ids: Ids | None = None,
@@ -65,8 +68,7 @@ def configure_tasks(
         argument_checks: with `warn`, an argument that doesn't fit its annotation is logged and
             passed on.
         delivery: for tasks that declare neither a `delivery` nor retries.
-        calls: with `celery`, `.delay` returns an `AsyncResult`, and both `revoke` and `expires`
-            also drop a retry.
+        calls: with `celery`, `.delay` returns an `AsyncResult`, and `expires` also drops a retry.
         canvas: with `celery`, groups, chains and chords keep Celery's oddities too, or raise.
         on_submit: functions that are called before each job of a task is sent.
     """

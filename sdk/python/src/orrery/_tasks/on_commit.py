@@ -70,7 +70,12 @@ def _awaited_connections() -> list[Any]:
 
 
 def _is_in_transaction(connection: Any) -> bool:
-    """Those that Django's `TestCase` has around a test don't count, because they never commit."""
+    """Those that Django's `TestCase` has around a test don't count, because they never commit.
+
+    A manual one counts, so that Django refuses to wait for it.
+    """
+    if not connection.in_atomic_block:
+        return connection.connection is not None and not connection.autocommit
     return any(not block._from_testcase for block in connection.atomic_blocks)
 
 

@@ -29,7 +29,7 @@ from .._protocol.tls import TlsSettings, context_of, worker_tls
 from .._trial.report import ReplayReport
 from .._trial.source import Source
 from .._trial.trial import Trial
-from .._upgrades import check_strict, refuse_compat_variable
+from .._upgrades import check_strict, refuse_compat_variable, refusing_unknown_keywords
 from .._values.durations import Duration, milliseconds
 from .._version import SDK_NAME
 from .after_fork import repairs_after_fork
@@ -85,6 +85,7 @@ class Worker:
         key_file: its key, unless that is in `cert_file`.
     """
 
+    @refusing_unknown_keywords
     def __init__(
         self,
         handlers: Iterable[Handler[Any, Any]],
@@ -223,7 +224,8 @@ class Worker:
         """Starts taking jobs in the background.
 
         Raises `RefusedError` for a wrong key or declaration. If no node answers, it logs that and
-        keeps trying. Async handlers run on `loop`, or else on a loop in a thread of the worker.
+        keeps trying; if the first answer is such a refusal, the worker ends, and `stop` raises it.
+        Async handlers run on `loop`, or else on a loop in a thread of the worker.
         """
         if self._may_start():
             self._start(loop)
@@ -257,14 +259,23 @@ class Worker:
                 hooks,
                 start_runners,
                 self._defaults,
-                self._note_late_refusal,
+                self._break_down,
                 self._is_paused,
             )
             with self._changing_capacity():  # It may have changed during the start.
                 self._session = session
 
     def stop(self) -> None:
-        """Takes no more jobs, waits `stop_timeout` for running ones, and gives back the rest."""
+        """Takes no more jobs, waits `stop_timeout` for running ones, and gives back the rest.
+
+        Raises the error that has ended a worker in the background, such as a node's refusal.
+        """
+        is_background = self._signals is None
+        self._stop()
+        if is_background:
+            self._raise_breakdown()
+
+    def _stop(self) -> None:
         with self._lock:
             if self._session is not None:
                 self._session.stop(self._stop_seconds)
@@ -286,7 +297,7 @@ class Worker:
                 self._start(None)
                 _wait_for(signals)
                 logger.info("The worker takes no more jobs, and stops when its jobs have ended")
-                stopping = threading.Thread(target=self.stop, name="orrery-stop")
+                stopping = threading.Thread(target=self._stop, name="orrery-stop")
                 stopping.start()
                 _wait_for(signals)
                 if (session := self._session) is not None:
@@ -294,8 +305,12 @@ class Worker:
                 stopping.join()
         finally:
             self._signals = None
-        if self._breakdown is not None:
-            raise self._breakdown
+        self._raise_breakdown()
+
+    def _raise_breakdown(self) -> None:
+        error, self._breakdown = self._breakdown, None
+        if error is not None:
+            raise error
 
     def replay(self, *, timeout: Duration = "10s") -> ReplayReport:
         """Tries its handlers on their waiting jobs, without running a step or changing a job.
@@ -370,18 +385,11 @@ class Worker:
         counts = (slots, self._jobs_per_process)
         return Processes(host, self._child_main(hooks), threads, *counts, on_breakdown)
 
-    def _note_late_refusal(self, error: OrreryError) -> None:
-        """Only `run` can raise it. In the background, nobody would start the worker again."""
-        if self._signals is None:
-            logger.error("The worker runs no jobs, but keeps trying: %s", error)
-        else:
-            self._break_down(error)
-
     def _break_down(self, error: OrreryError) -> None:
         if self._breakdown is None:
             self._breakdown = error
             logger.error("The worker stops: %s", error)
-            threading.Thread(target=self.stop, name="orrery-stop").start()
+            threading.Thread(target=self._stop, name="orrery-stop").start()
 
     def __enter__(self) -> Self:
         self.start()

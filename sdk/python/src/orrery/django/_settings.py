@@ -154,9 +154,12 @@ def worker_arguments() -> dict[str, Any]:
     return {"timezone": settings.TIME_ZONE, **given}
 
 
-def with_defaults(handlers: list[Handler[Any, Any]]) -> list[Handler[Any, Any]]:
+def with_defaults(
+    handlers: list[Handler[Any, Any]], with_timeout: bool = True
+) -> list[Handler[Any, Any]]:
     """Gives `RETRY` and `TIMEOUT` to the handlers that have none of their own."""
-    given = {name.lower(): value for name in ("RETRY", "TIMEOUT") if (value := setting(name))}
+    names = ("RETRY", "TIMEOUT") if with_timeout else ("RETRY",)
+    given = {name.lower(): value for name in names if (value := setting(name))}
     for handler in handlers:
         own = _own_declarations.setdefault(handler, handler.declaration)
         handler.declaration = {**for_api(given), **own}

@@ -7,6 +7,7 @@ from typing import Any
 from .. import testing
 from .._handler.definition import Handler
 from .._handler.middleware import Middleware
+from .._upgrades import refusing_unknown_keywords
 from .._values.durations import Duration
 from ._discovery import import_tasks
 from ._handlers import task_signals
@@ -22,6 +23,7 @@ class TestNode(testing.TestNode):
     Jobs use the test's own database connection, which stays open.
     """
 
+    @refusing_unknown_keywords
     def __init__(
         self,
         eager: bool = False,

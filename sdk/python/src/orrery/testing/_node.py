@@ -17,7 +17,7 @@ from .._tasks.task import Submitter
 from .._trial.report import ReplayReport
 from .._trial.source import Source
 from .._trial.trial import Trial
-from .._upgrades import check_strict, refuse_compat_variable
+from .._upgrades import check_strict, refuse_compat_variable, refusing_unknown_keywords
 from .._values.durations import Duration, milliseconds, with_time_zone
 from .._worker.opentelemetry import opentelemetry_middleware
 from ._api import Api, ApiClient, AsyncApiClient
@@ -53,6 +53,7 @@ class TestNode:
 
     __test__ = False
 
+    @refusing_unknown_keywords
     def __init__(
         self,
         eager: bool = False,

@@ -12,13 +12,12 @@ from . import orrery_worker
 class Command(orrery_worker.Command):
     help = "Tries the project's handlers on their waiting jobs, without running a step."
 
-    def add_arguments(self, parser: CommandParser) -> None:
-        super().add_arguments(parser)
+    def _add_flags(self, parser: CommandParser) -> None:
         add_replay_arguments(parser)
 
     def handle(self, *_: object, **flags: Any) -> None:
         try:
-            report = self._worker(flags).replay(timeout=flags["timeout"])
+            report = self._worker(flags).replay(timeout=flags["replay_timeout"])
         except (CommandError, OrreryError, ValueError) as error:
             raise CommandError(str(error), returncode=2) from error
         self.stdout.write(report_text(report, as_json=flags["json"]))

@@ -25,8 +25,11 @@ from ..._settings import (
 class Command(BaseCommand):
     help = "Runs the project's tasks until it is stopped. Flags win over the setting ORRERY."
 
-    def add_arguments(self, parser: CommandParser) -> None:
+    def _add_flags(self, parser: CommandParser) -> None:
         add_worker_arguments(parser)
+
+    def add_arguments(self, parser: CommandParser) -> None:
+        self._add_flags(parser)
         parser.add_argument("--log-level", type=str.lower, choices=_LEVELS, default="info")
 
     def handle(self, *_: object, **flags: Any) -> None:
@@ -38,7 +41,7 @@ class Command(BaseCommand):
     def _worker(self, flags: dict[str, Any]) -> Worker:
         if setting("EAGER"):
             raise CommandError('ORRERY["EAGER"] is True, so no job would reach this worker.')
-        handlers = with_defaults(find_handlers())
+        handlers = with_defaults(find_handlers(), with_timeout=flags.get("timeout") is None)
         if not handlers:
             raise CommandError(
                 "There are no tasks. Put them in the module `tasks` of an installed app, or name"
