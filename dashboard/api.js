@@ -109,6 +109,11 @@ async function needKey(response, sentKey) {
   return true;
 }
 
+const REDIRECTED = {
+  title: "The request was redirected",
+  detail: "A proxy has redirected the request, so nothing was changed. Reload the page.",
+};
+
 /**
  * @param {string} path
  * @param {RequestInit & {headers: Record<string, string>}} init
@@ -120,7 +125,10 @@ async function send(path, init) {
       ...init,
       credentials: "same-origin",
       headers: headers(init.headers),
+      // A change would go on as a GET, whose answer looks like success.
+      redirect: (init.method ?? "GET") === "GET" ? "follow" : "manual",
     });
+    if (response.type === "opaqueredirect") return Response.json(REDIRECTED, { status: 302 });
     compareClocks(response.headers.get("date"), { sentMs, receivedMs: Date.now() });
     return response;
   } catch (error) {

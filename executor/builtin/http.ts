@@ -85,7 +85,7 @@ export function httpHandler(
     try {
       const signal = AbortSignal.any([ctx.signal, deadline.signal]);
       const rules = { allows, egress, signal };
-      const { came, last } = await withSecretUrl(() => perform(exchange, rules, ctx.log));
+      const { came, last } = await withSecretUrl(() => perform(exchange, rules, order.expects));
       const answer = withoutSecrets(await readText(came, { bytesMax: BODY_BYTES_MAX }), own);
       if (order.expects(answer.status)) return resultOf(answer);
       const dropped = [...Object.keys(order.exchange.headers), ...Object.keys(hidden)]
@@ -164,7 +164,7 @@ function headerText(text: string): string {
 async function perform(
   first: Exchange,
   rules: ConnectionRules,
-  log: (line: string) => void,
+  expects: HttpPayload["expects"],
 ): Promise<{ readonly came: Answer; readonly last: Exchange }> {
   let exchange = first;
   for (let hops = 0; hops <= REDIRECTS_MAX; hops++) {
@@ -172,14 +172,8 @@ async function perform(
     const next = followRedirect(exchange, {
       status: answer.status,
       location: answer.headers.location,
-    });
+    }, expects);
     if (next === null) return { came: answer, last: exchange };
-    // A 303 says that the request was processed. The others may only say that the address has moved.
-    if (next.method !== exchange.method && answer.status !== 303) {
-      log(
-        `the server redirects with ${answer.status}, so the POST goes on as a GET without its body: ${USE_FINAL_URL}`,
-      );
-    }
     exchange = next;
   }
   throw new Error(`more than ${REDIRECTS_MAX} redirects`);

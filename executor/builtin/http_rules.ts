@@ -5,6 +5,7 @@
  * Invariants: builtin.Y1. Headers that may identify the sender are only sent to the origin that they were meant for.
  * builtin.Y2. A redirect never leads from https to http.
  * builtin.Y3. No secret is in a header that builtin.Y1 allows for other origins.
+ * builtin.Y4. No redirect is followed that would drop the method or the body.
  * @module
  */
 import { isPauseScope, type PauseScope } from "../../actors/job/attempt/postponement.ts";
@@ -96,33 +97,45 @@ export function readHttpPayload(payload: unknown, text = ""): HttpPayload {
   };
 }
 
-/** The exchange after an answer with `status` and `location`; null when it is no redirect. */
+/** The exchange after an answer with `status` and `location`; null when that answer is the last. */
 export function followRedirect(
   from: Exchange,
   { status, location }: { status: number; location: string | undefined },
+  expects: HttpPayload["expects"],
 ): Exchange | null {
   if (!REDIRECTS.has(status) || location === undefined) return null;
+  const { method } = from;
+  const becomesGet = status === 303
+    ? method !== "GET" && method !== "HEAD"
+    : status < 303 && method === "POST";
+  if (becomesGet && expects(status)) return null;
   const url = URL.canParse(location, from.url) ? new URL(location, from.url) : null;
   if (!url || !isHttp(url)) {
     // Alerts and spans repeat this message, and the address may have a token.
     const shown = url ? `${url.protocol}…` : "a malformed address";
     throw invalid(`http: the server redirects to ${shown}, which is not an http URL`);
   }
+  if (becomesGet) { // (builtin.Y4)
+    throw invalid(
+      `http: the server redirects the ${method} with ${status} to ${
+        withoutTokens(url)
+      }, where it ` +
+        "would arrive as a GET without a body. If the address has moved, put the new one into " +
+        `\`url\`. If the server answers so after it has done the work, add ${status} to \`expect\``,
+    );
+  }
   if (from.url.protocol === "https:" && url.protocol === "http:") { // (builtin.Y2)
     throw invalid("http: the server redirects from https to http");
   }
-  const drop = status === 303 && from.method !== "HEAD" ||
-    (status === 301 || status === 302) && from.method === "POST";
   const headers = Object.entries(from.headers).filter(([name]) =>
-    (url.origin === from.url.origin || ANONYMOUS_HEADERS.has(name)) && // (builtin.Y1)
-    !(drop && name === "content-type")
+    url.origin === from.url.origin || ANONYMOUS_HEADERS.has(name) // (builtin.Y1)
   );
-  return {
-    url,
-    method: drop ? "GET" : from.method,
-    headers: Object.fromEntries(headers),
-    body: drop ? null : from.body,
-  };
+  return { ...from, url, headers: Object.fromEntries(headers) };
+}
+
+/** The address without its credentials, its query, and the parts of its path that are long enough for a token. */
+function withoutTokens({ origin, pathname }: URL): string {
+  return origin + pathname.replace(/[^/]{16,}/g, "…");
 }
 
 /** Tells whether the same request may succeed later. */

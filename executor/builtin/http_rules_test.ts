@@ -73,23 +73,39 @@ const FROM: Exchange = {
   headers: { authorization: "s", "x-key": "k", accept: "a", "content-type": "c" },
   body: "b",
 };
-const follow = (status: number, location?: string, from = FROM) =>
-  followRedirect(from, { status, location });
+const GET: Exchange = { ...FROM, method: "GET", body: null };
+const follow = (status: number, location?: string, from = FROM, expected = 200) =>
+  followRedirect(from, { status, location }, (one) => one === expected);
 
-Deno.test("followRedirect() keeps method and body for 307 and 308, and turns a POST into a GET otherwise", () => {
-  for (const status of [307, 308]) {
-    const next = follow(status, "/y");
-    assert.deepEqual([next?.method, next?.body, next?.url.pathname], ["POST", "b", "/y"]);
-    assert.deepEqual(next?.headers, FROM.headers);
+Deno.test("followRedirect() keeps the method and the body", () => {
+  for (
+    const [from, statuses] of [
+      [FROM, [307, 308]],
+      [{ ...FROM, method: "PUT" }, [301, 302, 307]],
+      [GET, [301, 302, 303]],
+      [{ ...GET, method: "HEAD" }, [303]],
+    ] as const
+  ) {
+    for (const status of statuses) {
+      assert.deepEqual(follow(status, "/y", from), { ...from, url: new URL("/y", from.url) });
+    }
   }
-  for (const status of [301, 302, 303]) {
-    const next = follow(status, "y");
-    assert.deepEqual([next?.method, next?.body], ["GET", null]);
-    assert.equal(next?.headers["content-type"], undefined);
-    assert.equal(next?.headers.authorization, "s");
+});
+
+Deno.test("followRedirect() refuses to drop the method, unless the status is expected (builtin.Y4)", () => {
+  for (
+    const [method, status] of [["POST", 301], ["POST", 302], ["POST", 303], [
+      "DELETE",
+      303,
+    ]] as const
+  ) {
+    const from = { ...FROM, method };
+    assert.throws(
+      () => follow(status, "https://ann:pw@new.example/hooks/T0123456789abcdefgh?token=t", from),
+      new RegExp(`the ${method} with ${status} to https://new.example/hooks/…, .*\`expect\``),
+    );
+    assert.equal(follow(status, "myapp://done", from, status), null);
   }
-  assert.equal(follow(302, "y", { ...FROM, method: "PUT" })?.method, "PUT");
-  assert.equal(follow(303, "y", { ...FROM, method: "HEAD" })?.method, "HEAD");
 });
 
 Deno.test("followRedirect() does not carry identifying headers to another origin (builtin.Y1)", () => {
@@ -99,7 +115,7 @@ Deno.test("followRedirect() does not carry identifying headers to another origin
 });
 
 Deno.test("followRedirect() refuses downgrades and other schemes (builtin.Y2), and stays without a location", () => {
-  assert.throws(() => follow(302, "http://api.example.com/"), /https to http/);
+  assert.throws(() => follow(307, "http://api.example.com/"), /https to http/);
   assert.throws(() => follow(302, "file:///etc/passwd"), /not an http URL/);
   assert.throws(() => follow(302, "http://["), /not an http URL/);
   assert.equal(follow(302), null);

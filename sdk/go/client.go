@@ -85,7 +85,7 @@ func NewClient(options ClientOptions) (*Client, error) {
 			}
 		},
 		attempts: cmp.Or(options.Attempts, defaultAttempts),
-		http:     cmp.Or(options.HTTPClient, newHTTPClient()),
+		http:     keepingMethods(cmp.Or(options.HTTPClient, newHTTPClient())),
 		sleep:    sleep,
 
 		streamSilenceMax: streamSilenceMax,
@@ -283,7 +283,7 @@ func (c *Client) sendOnce(ctx context.Context, req request, timeout time.Duratio
 		return c.sendOnce(ctx, req, timeout)
 	}
 	if res.StatusCode >= http.StatusMultipleChoices {
-		return response{header: res.Header, body: body}, refusalOf(res.StatusCode, body)
+		return response{header: res.Header, body: body}, withRedirect(refusalOf(res.StatusCode, body), res.Header)
 	}
 	return response{header: res.Header, body: body}, nil
 }

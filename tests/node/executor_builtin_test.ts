@@ -162,7 +162,22 @@ Deno.test("http follows redirects within its bounds", async () => {
   });
 });
 
-Deno.test("http logs a body or headers that a redirect has dropped", async () => {
+Deno.test("http fails at a redirect that would drop its body, unless it expects that status", async () => {
+  await withServer(async (base, seen) => {
+    await withBuiltins({ httpAllowPrivate: true }, async ({ run }) => {
+      for (const code of [301, 302, 303]) {
+        const post = { url: `${base}/to?code=${code}&url=/end`, method: "POST", body: "order" };
+        const { message, retryable } = errorOf(await run("http", post));
+        assert.deepEqual([message.includes(`to ${base}/end,`), retryable], [true, false], message);
+        const answer = resultOf(await run("http", { ...post, expect: ["2xx", code] }));
+        assert.equal((answer as { status: number }).status, code);
+      }
+      assert.equal(seen.length, 6, "no GET has followed");
+    });
+  });
+});
+
+Deno.test("http logs headers that a redirect has dropped", async () => {
   await withServer(async (base) => {
     await withBuiltins({ httpAllowPrivate: true }, async ({ run, logs }) => {
       const logOf = async (code: number, target: string, method = "POST") => {
@@ -171,10 +186,7 @@ Deno.test("http logs a body or headers that a redirect has dropped", async () =>
         await run("http", { url, method, body, headers: { authorization: "hunter2" } });
         return logs.splice(0).join();
       };
-      for (const code of [301, 302]) {
-        assert.match(await logOf(code, "/end"), /GET without its body/);
-      }
-      for (const code of [303, 307, 308]) assert.equal(await logOf(code, "/end"), "");
+      for (const code of [307, 308]) assert.equal(await logOf(code, "/end"), "");
       assert.equal(await logOf(301, "/end", "GET"), "");
       const other = base.replace("127.0.0.1", "localhost");
       assert.match(await logOf(307, `${other}/status?code=401`), /the headers authorization: /);

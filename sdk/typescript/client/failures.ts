@@ -156,8 +156,15 @@ export function problemOf(response: ResponseHead, text: string): ProblemDocument
     type: "about:blank",
     title: response.statusText || "Refused",
     status: response.status,
-    detail: text.slice(0, 200),
+    detail: detailOf(response.status, response.headers.get("location"), text),
   };
+}
+
+/** What an answer says that is not a node's. The query of a redirect may have a token. */
+export function detailOf(status: number, location: string | null, text: string): string {
+  if (status < 300 || status >= 400) return text.slice(0, 200);
+  const target = location?.split("?")[0] ?? "another address";
+  return `the server redirects to ${target}: use the address at which Orrery itself answers`;
 }
 
 /** `fetch` says only "fetch failed" when it refuses a certificate. */

@@ -42,6 +42,7 @@ import {
   type Exchange,
   fetchTransport,
   type HttpResponse,
+  keepingMethod,
   onceConnectable,
   platformTransport,
   type ResponseHead,
@@ -384,7 +385,7 @@ export class Requester {
     const { method = "GET", path, text, signal } = request;
     this.#checked();
     checkHeaders(request.headers ?? {});
-    return await this.#fetch(addressOf(this.url, path), {
+    return await keepingMethod(this.#fetch, addressOf(this.url, path), {
       method,
       headers: this.#headersOf(request),
       ...(text !== undefined && { body: text }),

@@ -5,7 +5,8 @@
  * the work. So in Node the client calls that same dispatcher itself. Whatever the application has set up for `fetch`
  * still applies: proxies, certificates, mocks and instrumentation. Everywhere else `fetch` is native, and is used.
  *
- * Invariant: client.T1. A `fetch` that was passed in, or that has replaced the global one, gets every request.
+ * Invariants: client.T1. A `fetch` that was passed in, or that has replaced the global one, gets every request.
+ * client.T2. No redirect turns a change into a GET, whose answer would look like success.
  * @module
  */
 
@@ -41,6 +42,28 @@ export interface Exchange {
 /** Sends a request. */
 export type Transport = (request: HttpRequest) => Exchange;
 
+const REDIRECTS_MAX = 5;
+
+/** Follows only the redirects that keep the method, and returns any other (client.T2). */
+export async function keepingMethod(
+  send: typeof fetch,
+  url: string,
+  init: RequestInit & Pick<HttpRequest, "method" | "headers">,
+): Promise<Response> {
+  if (init.method === "GET") return await send(url, init);
+  const kept = init.method === "POST" ? [307, 308] : [301, 302, 307, 308];
+  const headers = { ...init.headers };
+  for (let hops = 0;; hops++) {
+    const answer = await send(url, { ...init, headers, redirect: "manual" });
+    const location = kept.includes(answer.status) && answer.headers.get("location");
+    if (!location || hops === REDIRECTS_MAX) return answer;
+    await answer.body?.cancel();
+    const next = new URL(location, url);
+    if (next.origin !== new URL(url).origin) delete headers["authorization"];
+    url = next.href;
+  }
+}
+
 /** Sends with `fetch`. */
 export function fetchTransport(send: typeof fetch): Transport {
   return ({ url, method, headers, body, onText }) => {
@@ -48,7 +71,7 @@ export function fetchTransport(send: typeof fetch): Transport {
     const { signal } = controller;
     let reader: ReadableStreamDefaultReader<Uint8Array> | undefined;
     const exchange = async (): Promise<HttpResponse> => {
-      const answer = await send(url, {
+      const answer = await keepingMethod(send, url, {
         method,
         headers,
         ...(body !== undefined && { body }),
@@ -57,7 +80,8 @@ export function fetchTransport(send: typeof fetch): Transport {
         signal,
       });
       const head = {
-        status: answer.status,
+        // Browsers hide the status of a redirect.
+        status: answer.status || 302,
         statusText: answer.statusText,
         headers: answer.headers,
       };
@@ -210,7 +234,7 @@ function dispatch(
           const get = (name: string) => headerOf(raw, name);
           return resolve({ status, statusText, headers: { get }, text: textOf(chunks) });
         }
-        // `fetch` knows how to follow a redirect, and which headers must not go to another origin.
+        // Redirects are followed in one place.
         const again = viaFetch(request);
         stop = again.abort;
         resolve(again.response);

@@ -15,7 +15,12 @@ import { urlToHttpOptions } from "node:url";
 import { retryAfterMs } from "../../../actors/job/retry_after.ts";
 import { certificateAdvice } from "../../../runtime/certificate_advice.ts";
 import { serverCheck } from "../../../runtime/server_check_driver.ts";
-import { type ProblemDocument, RefusedError, UnreachableError } from "../client/failures.ts";
+import {
+  detailOf,
+  type ProblemDocument,
+  RefusedError,
+  UnreachableError,
+} from "../client/failures.ts";
 import { CLOCK } from "./clock.ts";
 import type { Answer, Verdict } from "./protocol.ts";
 import { busyMs, SlowRequests } from "./slow_requests.ts";
@@ -387,7 +392,8 @@ function answerOf(response: http.IncomingMessage, text: string): Answer {
   if (statusCode !== 200) {
     const isProblem = typeof body?.type === "string";
     const title = statusMessage || "Refused";
-    const made = { type: "about:blank", title, status: statusCode, detail: text.slice(0, 200) };
+    const detail = detailOf(statusCode, response.headers.location ?? null, text);
+    const made = { type: "about:blank", title, status: statusCode, detail };
     const problem = isProblem ? body as ProblemDocument : made;
     if (statusCode !== 429) throw new RefusedError(problem);
     const askedMs = retryAfterMs(response.headers["retry-after"], CLOCK.wallMs());

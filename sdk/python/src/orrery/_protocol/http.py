@@ -299,4 +299,8 @@ class Transport:
             body = None
         if not (ok or isinstance(body, dict)):
             body = {"status": status, "title": reason}
+            # The query may have a token.
+            if status < 400 and (target := headers.get("location", "").partition("?")[0]):
+                advice = "use the address at which Orrery itself answers"
+                body["detail"] = f"the server redirects to {target}: {advice}"
         return Response(status, headers, body, seconds)
