@@ -6,7 +6,7 @@
  * every change as soon as that is committed.
  *
  * Invariants: calendars.K2. A calendar from a file comes before a stored one of the same name.
- * calendars.K3. A calendar that can't be read never counts as one that excludes nothing.
+ * calendars.K3. A calendar that is missing or can't be read never counts as one that excludes nothing.
  * Bound: `CALENDARS_MAX` stored calendars, about, deleted ones included, and those of the configuration.
  * @module
  */
@@ -83,21 +83,23 @@ export class CalendarCache {
     });
   }
 
-  /** Whether the calendar excludes a local date (`2027-12-25`); one that nobody knows excludes none. */
+  /** Whether the calendar excludes a local date (`2027-12-25`); throws if that is unknown (calendars.K3). */
   readonly isExcluded = (name: string, date: string): boolean => {
     const dates = this.#datesOf(name);
     if (dates !== undefined) {
       if (!this.#used.has(name)) this.#used.set(name, null);
       return dates.has(date);
     }
-    if (this.#dates.get(name) === null) { // (calendars.K3)
-      const message = `the calendar ${name} can't be read, so the schedule does not fire ` +
-        "until the calendar is replaced or deleted";
-      throw new InvalidRuleError("exclude.calendars", message);
+    const isMissing = !this.#dates.has(name);
+    if (isMissing && !this.#missing.has(name)) {
+      this.#missing.add(name);
+      this.listener.missing(name);
     }
-    if (!this.#missing.has(name)) this.listener.missing(name);
-    this.#missing.add(name);
-    return false;
+    throw new InvalidRuleError(
+      "exclude.calendars",
+      `the calendar ${name} ${isMissing ? "does not exist" : "can't be read"}, so the schedule ` +
+        `does not fire: give it dates with PUT /calendar/${name}, or remove it from the schedule`,
+    );
   };
 
   /** Stored calendars, and those that were deleted and are not swept. */

@@ -18,12 +18,14 @@ const DE: CalendarUpdate = {
 Deno.test("CalendarCache excludes the dates of what it knows, and tells once of what it does not", () => {
   const missing: string[] = [];
   const cache = new CalendarCache({ ...UNHEARD, missing: (name) => missing.push(name) });
-  assert.equal(cache.isExcluded("de", XMAS), false);
-  assert.equal(cache.isExcluded("de", XMAS), false);
+  const assertUnknown = () => assert.throws(() => cache.isExcluded("de", XMAS), /does not exist/);
+  assertUnknown();
+  assertUnknown();
   cache.stored.apply(DE);
   assert.deepEqual([cache.isExcluded("de", XMAS), cache.isExcluded("de", NEW_YEAR)], [true, false]);
   cache.stored.apply({ ...DE, deleted: true, dates: [], version: 3 });
-  assert.deepEqual([cache.isExcluded("de", XMAS), cache.has("de")], [false, false]);
+  assertUnknown();
+  assert.equal(cache.has("de"), false);
   assert.deepEqual(missing, ["de", "de"]);
 });
 

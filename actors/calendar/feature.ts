@@ -13,7 +13,7 @@ import {
 import { CalendarCache } from "./cache.ts";
 import { createCalendarService } from "./service.ts";
 
-const MISSING = "schedules refer to a calendar that does not exist, so it excludes nothing";
+const MISSING = "schedules refer to a calendar that does not exist, so they don't fire";
 const RUN_OUT = "all dates of a calendar that schedules exclude have passed";
 
 export const calendarFeature = {

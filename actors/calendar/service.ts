@@ -12,11 +12,15 @@ import type { Clock } from "../../runtime/clock.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { type CalendarCache, calendarUpdateOf, type CalendarView } from "./cache.ts";
+import { schedulesNaming } from "./users_driver.ts";
+
+/** The schedules that a refusal names. */
+const USERS_NAMED_MAX = 10;
 
 /** What became of a change of a calendar. */
 export type CalendarOutcome =
   | { readonly kind: "done"; readonly calendar: CalendarView }
-  /** It may not be changed here, or there are too many. */
+  /** It may not be changed here, it is in use, or there are too many. */
   | { readonly kind: "refused"; readonly why: string }
   | Unanswered;
 
@@ -27,7 +31,7 @@ export interface CalendarService {
   get(name: string): Promise<CalendarView | undefined>;
   /** Gives the calendar these dates, and makes it if there is none. */
   put(name: string, dates: readonly string[]): Promise<CalendarOutcome>;
-  /** Deletes it: schedules that name it go on, and nothing is excluded by it. */
+  /** Deletes it, unless a schedule names it. One that is created at the same moment doesn't fire (calendars.K3). */
   remove(name: string): Promise<CalendarOutcome>;
 }
 
@@ -85,8 +89,17 @@ class Calendars implements CalendarService {
   }
 
   async remove(name: string): Promise<CalendarOutcome> {
+    const { cache, system } = this.deps;
+    if (isFile(cache.get(name))) return KEPT_IN_A_FILE;
+    // Before `get`, whose error for an unreadable calendar has that deleted.
+    const users = await schedulesNaming(system, { name, limit: USERS_NAMED_MAX });
+    if (users.length > 0 && await system.read(calendarActorId(name)).then(exists)) {
+      const which = users.length < USERS_NAMED_MAX ? "these schedules" : "schedules such as these";
+      const why = `the calendar is in use by ${which}: ${users.join(", ")}. Remove it from ` +
+        "their exclude.calendars, or delete them first";
+      return { kind: "refused", why };
+    }
     const calendar = await this.get(name);
-    if (isFile(calendar)) return KEPT_IN_A_FILE;
     if (calendar === undefined) return { kind: "missing" };
     const outcome = await this.#ask(name, { kind: "delete" });
     return outcome.kind === "done" ? { kind: "done", calendar } : outcome;
@@ -112,6 +125,11 @@ const KEPT_IN_A_FILE = {
   kind: "refused",
   why: "this calendar is defined in a file on the node: edit the file and send SIGHUP",
 } as const;
+
+/** Only deleted calendars expire. */
+function exists(snapshot: Snapshot | undefined): boolean {
+  return snapshot?.index.expireAtMs === null;
+}
 
 function isFile(calendar: CalendarView | undefined): boolean {
   return calendar?.source === "file";

@@ -91,6 +91,7 @@ const HEAD_FIELDS: FieldTypes = {
   waiting: "array",
   blockage: "object?",
   undeclared: "object?",
+  unreadable: "object?",
 };
 
 /** Writes the part of a schedule that changes with every fire. */
@@ -133,14 +134,16 @@ export function draftOfSchedule(
 }
 
 function indexingOf(
-  { state, spec, wakeAtMs, deletedAtMs, blockage, pauseNote, undeclared }: ScheduleState,
+  { state, spec, wakeAtMs, deletedAtMs, blockage, pauseNote, undeclared, unreadable }:
+    ScheduleState,
 ): Indexing {
   const isKept = state !== "deleted";
   const { name, queue } = spec.job;
   const labels = [stateLabel(state)];
   if (isKept) labels.push(LABEL_KEPT, jobNameLabel(name), label.queue(queue));
-  if (blockage?.isProblem || undeclared) labels.push(LABEL_PROBLEM, LABEL_MONITORED);
-  else if (state === "active" && spec.declared) labels.push(LABEL_MONITORED);
+  if (blockage?.isProblem || unreadable?.isProblem || undeclared) {
+    labels.push(LABEL_PROBLEM, LABEL_MONITORED);
+  } else if (state === "active" && spec.declared) labels.push(LABEL_MONITORED);
   else if (pauseNote === UNDECLARED_PAUSE_NOTE) labels.push(LABEL_MONITORED);
   return {
     wakeAtMs,

@@ -55,9 +55,11 @@ Deno.test("a rule that can't be read here does not end the schedule: it is tried
   hosted.readable = false;
   hosted.wake();
   assert.deepEqual([hosted.state.state, hosted.state.wakeAtMs], [
-    ...["active", at(2) + READ_AGAIN_MS],
+    ...["active", at(2) + READ_AGAIN_MS.min],
   ]);
   assert.equal(hosted.tell({ kind: "trigger" })?.kind, "fired");
+  for (let tries = 0; tries < 6; tries++) hosted.wake();
+  assert.equal(hosted.state.wakeAtMs, at(2) + 64_000, "the delays double");
   hosted.readable = true;
   hosted.wake();
   assert.deepEqual(hosted.decisions.slice(-2), ["2 misfired", "3 fired"]);

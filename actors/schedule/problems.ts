@@ -68,15 +68,22 @@ export function blockageAfter(
 }
 
 /** Tells whether the problem's beginning was reported, and its end not yet. */
-export function isReported({ blockage, undeclared }: ScheduleState, kind: ProblemKind): boolean {
-  return Boolean(kind === "blocked" ? blockage?.isProblem : undeclared);
+export function isReported(
+  { blockage, unreadable, undeclared }: ScheduleState,
+  kind: ProblemKind,
+): boolean {
+  return Boolean(kind === "blocked" ? blockage?.isProblem || unreadable?.isProblem : undeclared);
 }
 
 /** Its problems as far as it knows; `blocker` is what the caller has found out about its open runs. */
 export function problemsOf(schedule: ScheduleState, blocker?: Blocker): readonly ScheduleProblem[] {
   const [blockage, undeclared] = [blockageOf(schedule), undeclaredOf(schedule)];
+  const { state, unreadable } = schedule;
+  const blocked = state === "active" && unreadable?.isProblem
+    ? unreadableProblem(schedule, unreadable.sinceMs)
+    : blockage?.isProblem && blockedProblem(schedule, blockage, blocker);
   return [
-    ...blockage?.isProblem ? [blockedProblem(schedule, blockage, blocker)] : [],
+    ...blocked ? [blocked] : [],
     ...undeclared ? [undeclaredProblem(schedule, undeclared)] : [],
   ];
 }
@@ -120,6 +127,18 @@ export function endingOf(
   if (state !== "active") return { why: `was ${state}`, closes: true };
   if (kind === "blocked") return { why: "is no longer blocked" };
   return { why: spec.declared ? "is declared again" : "is now managed through the API" };
+}
+
+function unreadableProblem({ spec }: ScheduleState, sinceMs: number): ScheduleProblem {
+  const calendars = spec.exclude.calendars.join(", ");
+  const [why, cure] = calendars === ""
+    ? ["its node can't read its rule or time zone", "replace the schedule"]
+    : [
+      `one of its calendars (${calendars}) is missing, or its node can't read one or its rule`,
+      "put the calendar again, or change the schedule",
+    ];
+  const advice = `${cure}; its misfire policy then decides about the missed times`;
+  return { kind: "blocked", sinceMs, message: `it has no runs, because ${why}`, advice };
 }
 
 function blockedProblem(

@@ -71,6 +71,8 @@ export interface ScheduleState {
   /** See problems.ts for both; absent or null: none. */
   readonly blockage?: Blockage | null;
   readonly undeclared?: Undeclared | null;
+  /** Its times are unknown, for lack of its rule or a calendar. `isProblem` as in a blockage. Absent or null: they are known. */
+  readonly unreadable?: Pick<Blockage, "sinceMs" | "isProblem"> | null;
   /** Times that got their run from a clock that was ahead (ahead.ts); absent: none. */
   readonly ranEarlyMs?: readonly number[];
   /** As in `CreatesJobs` (actors/order/turns.ts). */
@@ -91,8 +93,10 @@ export const WAITING_MAX = 1_000;
 
 /** How often open jobs are checked while fires wait for them, ms, in case their notification was lost in a crash. */
 export const LOOK_EVERY_MS = 5_000;
-/** How often a schedule with an unreadable rule tries again, ms: another node, or version, may read it. */
-export const READ_AGAIN_MS = 60_000;
+/** When a schedule with unknown times tries again, ms: a new calendar arrives at once, and another node may read its rule. */
+export const READ_AGAIN_MS = { min: 1_000, max: 60_000 } as const;
+/** Unknown times are a problem after this, ms: by then, its node has read all calendars again. */
+export const UNREADABLE_PROBLEM_MS = 30_000;
 /** Alert outbox entries in one transition. */
 export const REPORTS_MAX = 1;
 

@@ -55,6 +55,7 @@ import {
   REPORTS_MAX,
   sameState,
   type ScheduleState,
+  UNREADABLE_PROBLEM_MS,
   WAITING_MAX,
   type WaitingFire,
 } from "./state.ts";
@@ -310,17 +311,27 @@ export class ScheduleTransition {
   /** Sets its next wake-up, and whether it has ended. */
   #settle(): void {
     const { state, waiting } = this.#state;
+    const readable = state !== "active" || this.#coming.timetable.readable;
+    if (readable && this.#state.unreadable) this.set({ unreadable: null });
     if (state !== "active") return this.set({ wakeAtMs: null });
     const { nowMs } = this.scene.context;
-    const { readable } = this.#coming.timetable;
     const next = this.#coming.next();
     if (next === null && waiting.length === 0 && readable) {
       return this.set({ state: "ended", wakeAtMs: null });
     }
     const blocked = this.#isBlocked;
     const againMs = waiting.length === 0 ? Infinity : blocked ? nowMs + LOOK_EVERY_MS : nowMs;
-    const decideAtMs = readable ? this.#wakeFor(next) : nowMs + READ_AGAIN_MS;
+    const decideAtMs = readable ? this.#wakeFor(next) : this.#markUnreadable();
     this.set({ wakeAtMs: Math.min(decideAtMs, againMs) });
+  }
+
+  /** Returns when to try again: the delays double. */
+  #markUnreadable(): number {
+    const [{ unreadable }, { nowMs }] = [this.#state, this.scene.context];
+    const sinceMs = unreadable?.sinceMs ?? nowMs;
+    const isProblem = nowMs - sinceMs >= UNREADABLE_PROBLEM_MS;
+    if (isProblem !== unreadable?.isProblem) this.set({ unreadable: { sinceMs, isProblem } });
+    return nowMs + Math.min(Math.max(nowMs - sinceMs, READ_AGAIN_MS.min), READ_AGAIN_MS.max);
   }
 
   /** When to wake up for `next`: slightly early, unless that is now and an earlier run blocks it (schedule.H3). */

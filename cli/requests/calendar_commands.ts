@@ -84,7 +84,7 @@ export const CALENDAR_COMMANDS: Commands = {
   },
   "calendar delete": {
     takes: "NAME",
-    summary: "delete a calendar; its dates are no longer excluded",
+    summary: "delete a calendar that no schedule names",
     examples: ["calendar delete de-holidays"],
     request: ([name]) => ({ method: "DELETE", path: calendar(name), show: line }),
   },

@@ -176,7 +176,7 @@ function editCalendar(calendar) {
 /** @param {string} name */
 async function remove(name) {
   const agreed = await ask(`Delete ${name}?`, {
-    text: "Schedules that use this calendar keep running, and no longer skip its dates.",
+    text: "A calendar can be deleted only while no schedule uses it.",
     confirm: "Delete the calendar",
     kind: "danger",
   });

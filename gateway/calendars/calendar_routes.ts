@@ -83,12 +83,10 @@ function deleteRoute(calendars: CalendarService): Route {
     id: "deleteCalendar",
     tag: "calendars",
     summary: "Delete a calendar",
-    description:
-      "Schedules that use the calendar keep running, and its dates are no longer excluded.",
     params,
     responses: {
       200: { description: "The deleted calendar", schema: calendarResponseSchema },
-      409: { description: "The calendar is defined in a file on the node" },
+      409: { description: "A schedule names the calendar, or it is defined in a file on the node" },
     },
     handle: async ({ params: { name } }) => result(await calendars.remove(name), name),
   });

@@ -67,8 +67,8 @@ const NOTHING_LEFT =
 
 /** Why nothing can be said of the times of a rule that another version or other time zones understood. */
 const UNREADABLE =
-  "this node can't read the schedule's rule or one of its calendars, so its times are " +
-  "unknown: replace or delete the unreadable record";
+  "the schedule's rule or one of its calendars is missing or can't be read, so its times are " +
+  "unknown: the schedule's warnings say which";
 
 /** Decisions with a job. */
 const HAD_JOB: readonly Decision[] = ["fired", "backfilled"];

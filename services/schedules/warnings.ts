@@ -53,11 +53,7 @@ function calendarWarnings({ exclude, timezone }: Spec, { lastDateOf, nowMs }: Wa
   return exclude.calendars.flatMap((name) => {
     const last = lastDateOf(name);
     if (last != null && last >= today) return [];
-    const problem = last === undefined
-      ? "no longer exists"
-      : last === null
-      ? "has no dates"
-      : `has no dates after ${last}`;
+    const problem = last == null ? "has no dates" : `has no dates after ${last}`;
     return `exclude.calendars: the calendar ${name} ${problem}, so it excludes nothing; add the coming dates`;
   });
 }

@@ -98,7 +98,7 @@ Deno.test("a step in the weekday, too much jitter and fixed times in a flow give
   assert.match(await warnings({ every: "1d", flow }), /^flow: a job has a fixed time/);
 });
 
-Deno.test("a schedule warns once its calendar has run out or is deleted", async () => {
+Deno.test("a schedule warns once its calendar has run out", async () => {
   const { ask, pass, warnings } = previewing();
   await ask("PUT /calendar/days", { dates: ["2027-03-02"] });
   const schedule = { cron: "0 9 * * *", exclude: { calendars: ["days"] }, job };
@@ -108,8 +108,6 @@ Deno.test("a schedule warns once its calendar has run out or is deleted", async 
   assert.match(String((await ask("GET /schedule/s"))["warnings"]), runOut);
   assert.match(String((await ask("PUT /schedule/s", schedule))["warnings"]), runOut);
   assert.match(await warnings(schedule), runOut);
-  await ask("DELETE /calendar/days");
-  assert.match(String((await ask("GET /schedule/s"))["warnings"]), /days no longer exists/);
 });
 
 Deno.test("succeedBy and alertAfterFailures warn while no alert rule matches the schedule", async () => {

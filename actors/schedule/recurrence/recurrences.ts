@@ -11,7 +11,7 @@ import { recurrenceOf } from "./recurrence.ts";
 /** Cached recurrences; the least recently used are dropped first. */
 export const RECURRENCES_KEPT_MAX = 5_000;
 
-/** Tells whether a calendar excludes a local date (`2027-12-25`). Throws `InvalidRuleError` if it can't be read. */
+/** Tells whether a calendar excludes a local date (`2027-12-25`). Throws `InvalidRuleError` if it is missing or can't be read. */
 export type IsExcluded = (calendar: string, localDate: string) => boolean;
 
 /** At most `RECURRENCES_KEPT_MAX`; the least recently used go first. */

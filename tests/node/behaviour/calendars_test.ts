@@ -71,15 +71,11 @@ nodeSuite("a calendar", {}, {
     await decides(context, "ticks", "fired");
   },
 
-  "that is deleted excludes nothing, and is warned of once": async (context) => {
-    await put(context, "de", today());
-    await decides(context, "ticks", "excluded");
-    const deleted = await context.client.send("/calendar/de", { method: "DELETE" });
-    assert.equal(deleted.status, 200);
-    await decides(context, "ticks", "fired");
-    await context.node().line(({ event }) => event === "calendar.missing", { what: "the warning" });
-    const warned = context.node().lines.filter(({ event }) => event === "calendar.missing");
-    assert.deepEqual(warned.map(({ calendar }) => calendar), ["de"]);
+  "can be deleted only after its schedule": async (context) => {
+    const remove = async (path: string) =>
+      (await context.client.send(path, { method: "DELETE" })).status;
+    assert.equal(await remove("/calendar/de"), 409);
+    assert.deepEqual([await remove("/schedule/ticks"), await remove("/calendar/de")], [200, 200]);
     assert.equal((await context.client.request("/calendar/de")).status, 404);
   },
 });
