@@ -9,7 +9,6 @@ import { type JobSpec, QUEUE_DEFAULT, SPEC_DEFAULTS } from "../../actors/job/spe
 import type { DedupRule } from "../../actors/unique/spec.ts";
 import { type ActorId, actorId, isActorId } from "../../runtime/ids.ts";
 import { inOneLine, JsonPart } from "../../runtime/json/part.ts";
-import { exceedsBytes } from "../../runtime/json/text.ts";
 import type { InboxRow } from "../../runtime/store/inbox.ts";
 import { namespaceKey } from "../../services/access/namespaced/jobs.ts";
 import { covers } from "../../services/access/permissions.ts";
@@ -25,7 +24,6 @@ import { jobId, userDefinedName } from "../../gateway/schemas/fields.ts";
 import { traceIdOf } from "../../gateway/http/request_headers.ts";
 import { type JobDefaults, jobShape } from "../../gateway/jobs/job_request.ts";
 import { SubmissionParser } from "../../gateway/jobs/submit/submission_parser.ts";
-import { SMALL_VALUE_BYTES_MAX } from "../../actors/job/value_limit.ts";
 
 /** What a row asks for. `id` is the one that its caller was given. */
 export type SqlSubmission =
@@ -182,11 +180,10 @@ function usableId({ id }: InboxRow): ActorId | null {
   return isFree && isActorId(id) ? id : null;
 }
 
-/** A payload that no job may have is kept as a string, if that fits. */
+/** A payload that no job may have is kept as a string. That fits, because the inbox bounds its rows. */
 function keptPayload(text: string): string {
   const isValid = !(parseJson(text, JSON_DEPTH_MAX - 1, JSON.parse) instanceof Problem);
-  const kept = isValid ? inOneLine(text) : JSON.stringify(text);
-  return exceedsBytes(kept, SMALL_VALUE_BYTES_MAX) ? "null" : kept;
+  return isValid ? inOneLine(text) : JSON.stringify(text);
 }
 
 /** See runtime/store/postgres/sql/submit_checks.sql. A trace context that can't be read costs no job. */

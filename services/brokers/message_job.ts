@@ -5,7 +5,8 @@
  * a redelivery, on any node. A message that can't be a payload becomes a job of the built-in handler `fail`, so that it
  * reaches the failed jobs and their alerts like any other failure.
  *
- * Invariant: broker.B5. Every message becomes a job, whatever its bytes are.
+ * Invariants: broker.B5. Every message becomes a job, whatever its bytes are. broker.B10. An unreadable one is kept
+ * whole, in several jobs if it is too large for one: it is acknowledged, and so may be gone from its broker.
  * @module
  */
 import { isItem, uncollected } from "../../actors/job/collect/list.ts";
@@ -33,13 +34,14 @@ export interface MessageRules {
 export interface MessageJob {
   readonly spec: JobSpec;
   readonly naming: Naming;
-  readonly isUnreadable: boolean;
+  /** `rest`: a further part of an unreadable message. */
+  readonly kind: "readable" | "unreadable" | "rest";
   /** The W3C trace context that came with the message. */
   readonly traceparent: string | undefined;
 }
 
-/** So much of an unreadable body is kept in its failed job. In Base64, it leaves room for the origin. */
-const KEPT_BYTES_MAX = 128 * 1024;
+/** So much of an unreadable message is in one job. In Base64, it leaves room below `VALUE_BYTES_MAX` for the headers. */
+const PART_BYTES = 1024 * 1024;
 /** JSON may shrink by its white space, but nothing larger is worth unpacking or parsing. */
 const BODY_BYTES_MAX = 4 * SMALL_VALUE_BYTES_MAX;
 /** Keys that are valid as they are. `=` is left out, because it marks the hashes of the others. */
@@ -47,15 +49,15 @@ const PLAIN_KEY = /^[A-Za-z0-9._:@/~+-]{1,100}$/;
 const TRACEPARENT = /^00-(?!0{32})[0-9a-f]{32}-(?!0{16})[0-9a-f]{16}-[0-9a-f]{2}$/;
 const UTF8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
-/** The job for `message` (broker.B5). */
-export function jobOfMessage(
+/** The job for `message` (broker.B5), or those for its parts (broker.B10). */
+export function jobsOfMessage(
   message: Incoming,
   { rules, template, nowMs }: {
     readonly rules: MessageRules;
     readonly template: JobTemplate;
     readonly nowMs: number;
   },
-): MessageJob {
+): MessageJob[] {
   const { identity, key } = message;
   const naming: Naming = identity === null
     ? { kind: "generated" }
@@ -65,16 +67,19 @@ export function jobOfMessage(
   try {
     spec.payload = payloadOf(message, rules, payloadBytesMax(template));
     if (rules.keyAsConcurrencyKey && key !== null) spec.concurrencyKey = concurrencyKeyOf(key);
-    return { spec, naming, traceparent, isUnreadable: false };
+    return [{ spec, naming, traceparent, kind: "readable" }];
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);
-    const failure = {
-      name: "fail",
-      payload: failurePayload(message, { source: rules.name, why }),
-      retry: { ...RETRY_DEFAULT, attempts: 1 },
-      tags: ["unreadable-message"],
-    };
-    return { spec: { ...uncollected(spec), ...failure }, naming, traceparent, isUnreadable: true };
+    const retry = { ...RETRY_DEFAULT, attempts: 1 };
+    const failure = { ...uncollected(spec), name: "fail", retry, tags: ["unreadable-message"] };
+    return failurePayloads(message, { source: rules.name, why }).map((payload, at) => ({
+      spec: { ...failure, payload },
+      naming: at > 0 && naming.kind === "own"
+        ? { ...naming, id: `${naming.id}.part-${at + 1}` }
+        : naming,
+      traceparent,
+      kind: at === 0 ? "unreadable" : "rest",
+    }));
   }
 }
 
@@ -156,16 +161,40 @@ function traceparentOf({ headers }: Incoming): string | undefined {
   return typeof value === "string" && TRACEPARENT.test(value) ? value : undefined;
 }
 
-function failurePayload(
-  { origin, body }: Incoming,
+/** (broker.B10) A key and headers that don't fit into a payload follow the body, as bytes of JSON. */
+function failurePayloads(
+  { origin, body, key, headers }: Incoming,
   { source, why }: { readonly source: string; readonly why: string },
-): string {
+): string[] {
+  const envelope = { key: jsonOf(key), headers: jsonOf(headers) };
+  const text = JSON.stringify(envelope);
+  const fits = !exceedsBytes(text, SMALL_VALUE_BYTES_MAX) && scanJson(text).depth < JSON_DEPTH_MAX;
+  const [first = null, ...rest] = body === null ? [] : inParts(body);
+  const parts = [
+    { ...(fits && envelope), bodyBase64: first },
+    ...rest.map((bodyBase64) => ({ bodyBase64 })),
+    ...(fits ? [] : inParts(new TextEncoder().encode(text)))
+      .map((envelopeBase64) => ({ envelopeBase64 })),
+  ];
+  // Without a message id, nothing else tells which parts belong together.
+  const digest = parts.length > 1 && sha256(parts.map((one) => sha256(JSON.stringify(one))).join());
   const place = Object.entries(origin).map(([name, value]) => `${name} ${JSON.stringify(value)}`);
-  return JSON.stringify({
-    message: `the source ${source} can't read a message: ${why} (${place.join(", ")})`,
-    source,
-    ...origin,
-    bytes: body?.length ?? 0,
-    bodyBase64: body?.subarray(0, KEPT_BYTES_MAX).toBase64() ?? null,
-  });
+  return parts.map((content, at) =>
+    JSON.stringify({
+      message: `the source ${source} can't read a message: ${why} (${place.join(", ")})`,
+      source,
+      ...origin,
+      bytes: body?.length ?? 0,
+      ...(digest && { digest, part: at + 1, parts: parts.length }),
+      ...content,
+    })
+  );
+}
+
+/** In Base64; at least one. */
+function inParts(bytes: Uint8Array): string[] {
+  return Array.from(
+    { length: Math.max(1, Math.ceil(bytes.length / PART_BYTES)) },
+    (_, at) => bytes.subarray(at * PART_BYTES, (at + 1) * PART_BYTES).toBase64(),
+  );
 }

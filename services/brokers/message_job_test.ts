@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
 import { deflateSync, gzipSync } from "node:zlib";
 import { TEMPLATE_DEFAULTS } from "../../actors/job/spec.ts";
 import { isActorId } from "../../runtime/ids.ts";
 import { whyReserved } from "../jobs/submit/job_ids.ts";
-import { SMALL_VALUE_BYTES_MAX } from "../../actors/job/value_limit.ts";
-import { jobOfMessage, type MessageRules } from "./message_job.ts";
+import { SMALL_VALUE_BYTES_MAX, VALUE_BYTES_MAX } from "../../actors/job/value_limit.ts";
+import { jobsOfMessage, type MessageRules } from "./message_job.ts";
 import type { Incoming } from "./port.ts";
 
 const bytes = (text: string) => new TextEncoder().encode(text);
@@ -16,13 +17,15 @@ const RULES: MessageRules = {
   keyAsConcurrencyKey: true,
 };
 
-function jobOf(message: Partial<Incoming>, rules: Partial<MessageRules> = {}) {
+function jobsOf(message: Partial<Incoming>, rules: Partial<MessageRules> = {}) {
   const origin = { topic: "t", partition: 2, offset: 7 };
-  return jobOfMessage(
+  return jobsOfMessage(
     { identity: "2.7", origin, key: null, headers: {}, body: bytes("1"), ...message },
     { rules: { ...RULES, ...rules }, template: { ...TEMPLATE_DEFAULTS, name: "work" }, nowMs: 5 },
   );
 }
+
+const jobOf = (...given: Parameters<typeof jobsOf>) => jobsOf(...given)[0]!;
 
 Deno.test("a body becomes the payload in its format, and JSON keeps its digits", () => {
   const payloadOf = (body: Uint8Array | null, format: MessageRules["format"]) =>
@@ -74,7 +77,7 @@ Deno.test("an unreadable message becomes a failing job that names its origin and
     [Uint8Array.of(34, 255, 34), /is not UTF-8/],
     [bytes("[".repeat(65) + "]".repeat(65)), /nested more than 64 levels/],
     [bytes(JSON.stringify("é".repeat(SMALL_VALUE_BYTES_MAX / 2))), /has 262146 bytes/],
-    [new Uint8Array(5_000_000), /has 5000000 bytes/],
+    [new Uint8Array(2 ** 20), /is not JSON/],
   ];
   for (const [body, why] of cases) {
     const { spec, naming } = jobOf({ body, key: bytes("k") });
@@ -82,9 +85,28 @@ Deno.test("an unreadable message becomes a failing job that names its origin and
     assert.deepEqual([spec.name, spec.retry.attempts, spec.concurrencyKey], ["fail", 1, null]);
     assert.match(message, why);
     assert.match(message, /^the source orders .*\(topic "t", partition 2, offset 7\)$/);
-    assert.deepEqual(Uint8Array.fromBase64(bodyBase64), body.subarray(0, 128 * 1024));
-    assert.ok(spec.payload.length <= SMALL_VALUE_BYTES_MAX);
+    assert.deepEqual(Uint8Array.fromBase64(bodyBase64), body);
     assert.deepEqual(naming, { kind: "own", id: "kafka.orders.2.7", isOfMessage: true });
+  }
+});
+
+Deno.test("an unreadable message is kept whole, with its key and headers, in as many jobs as it takes (broker.B10)", () => {
+  const body = new Uint8Array(2_500_000).map((_, at) => at % 251);
+  const deep = JSON.parse("[".repeat(70) + "]".repeat(70));
+  for (const [header, parts] of [["acme", 3], ["\0".repeat(200_000), 5], [deep, 4]]) {
+    const jobs = jobsOf({ body, key: bytes("k"), headers: { header } });
+    const payloads = jobs.map(({ spec }) => JSON.parse(spec.payload));
+    const joined = (field: string) =>
+      Buffer.concat(payloads.map((one) => Uint8Array.fromBase64(one[field] ?? "")));
+    assert.ok(joined("bodyBase64").equals(body));
+    const { key, headers } = parts === 3 ? payloads[0] : JSON.parse(`${joined("envelopeBase64")}`);
+    assert.deepEqual([key, headers], ["k", { header }]);
+    assert.deepEqual(
+      payloads.map((one) => [one.part, one.parts, one.digest]),
+      Array.from({ length: parts }, (_, at) => [at + 1, parts, payloads[0].digest]),
+    );
+    assert.equal(new Set(jobs.map(({ naming }) => JSON.stringify(naming))).size, parts);
+    assert.ok(jobs.every(({ spec }) => spec.payload.length <= VALUE_BYTES_MAX));
   }
 });
 
@@ -109,8 +131,10 @@ Deno.test("different keys become different valid concurrency keys", () => {
 
 Deno.test("the longest id is one that a job may have, because a refused id would count as a redelivery", () => {
   const identity = `ffffffff.${2 ** 31}.${2 ** 53}@${2 ** 53}.-${(2 ** 63).toString(36)}`;
-  const { naming } = jobOf({ identity }, { name: "n".repeat(100) });
-  assert.ok(naming.kind === "own" && isActorId(naming.id) && whyReserved(naming.id) === null);
+  const body = new Uint8Array(2 ** 20 + 1);
+  for (const { naming } of jobsOf({ identity, body }, { name: "n".repeat(100) })) {
+    assert.ok(naming.kind === "own" && isActorId(naming.id) && whyReserved(naming.id) === null);
+  }
   assert.deepEqual(jobOf({ identity: null }).naming, { kind: "generated" });
 });
 

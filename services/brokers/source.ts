@@ -20,7 +20,7 @@ import { Backlog } from "./backlog.ts";
 import type { Broker } from "./broker.ts";
 import { Health } from "./health.ts";
 import { CHECK_EVERY_MS, CONSUMER_MS_MAX, COUNT_EVERY_MS, RECEIVE_MESSAGES_MAX } from "./limits.ts";
-import { jobOfMessage, type MessageJob, type MessageRules } from "./message_job.ts";
+import { jobsOfMessage, type MessageJob, type MessageRules } from "./message_job.ts";
 import type { Consumer, Incoming, Subscription } from "./port.ts";
 import { keepOpen, untilAborted } from "./session.ts";
 
@@ -155,18 +155,20 @@ export class Source {
   async #store(messages: readonly Incoming[], signal: AbortSignal): Promise<readonly MessageJob[]> {
     const { rules, template, clock, submit } = this.options;
     const context = { rules, template: template(), nowMs: clock.wallMs() };
-    const jobs = messages.map((one) => jobOfMessage(one, context));
+    const jobs = messages.flatMap((message) =>
+      jobsOfMessage(message, context).map((job) => ({ ...job, message }))
+    );
     let left = jobs;
     let isFirstTry = true;
     await this.#persistently(async () => {
       const errors = new Map<MessageJob, unknown>();
-      await Promise.all(left.map((job, at) =>
+      await Promise.all(left.map((job) =>
         // (broker.B7)
         submit(job.spec, job.naming, job.traceparent).then(
           (outcome) => {
             this.#count(job, outcome);
             // A later try may find the job that an earlier one has stored.
-            if (isFirstTry && isRepetition(outcome)) this.#warnIfNew(messages[at]!);
+            if (isFirstTry && isRepetition(outcome)) this.#warnIfNew(job.message);
           },
           (error) => errors.set(job, error),
         )
@@ -178,10 +180,11 @@ export class Source {
     return jobs;
   }
 
-  #count({ isUnreadable }: MessageJob, outcome: SubmitOutcome): void {
-    if (isRepetition(outcome)) return void this.counts.redelivered++;
-    this.counts[isUnreadable ? "unreadable" : "accepted"]++;
+  #count({ kind }: MessageJob, outcome: SubmitOutcome): void {
     if (outcome.kind === "accepted") this.#backlog.added();
+    if (kind === "rest") return;
+    if (isRepetition(outcome)) this.counts.redelivered++;
+    else this.counts[kind === "readable" ? "accepted" : "unreadable"]++;
   }
 
   #warnIfNew({ isFirstDelivery, origin }: Incoming): void {

@@ -137,20 +137,22 @@ export const NODE_STEPS: Steps = {
     const text = await (await fetch(`${node.url}/job/${job.id}`)).text();
     assert.ok(text.includes('"body":{"n":1,"big":12345678901234567890}'), text);
 
-    // Unreadable messages fail, and the next one is not held up.
+    // Unreadable messages fail and are kept whole, and the next one is not held up.
+    const unreadable = ["not json", "x".repeat(server.type === "sqs" ? 200_000 : 600_000)];
     await publishAll(
       server,
-      ["not json", JSON.stringify("x".repeat(270_000)), '{"n":2}']
-        .filter((one) => server.type !== "sqs" || one.length < 262_144)
+      [...unreadable, '{"n":2}']
         .map((body, at) => messageOf(place.address("k"), { id: `raw-${at}`, body })),
     );
     await untilCount(client, { queue: "in", state: "completed", count: 2 });
-    const count = server.type === "sqs" ? 1 : 2;
-    await untilCount(client, { queue: "in", state: "failed", count });
-    const failures = (await client.list("tag=unreadable-message")).map(({ error }) =>
-      error?.message
+    await untilCount(client, { queue: "in", state: "failed", count: 2 });
+    const failed = await client.list("tag=unreadable-message");
+    const kept = await Promise.all(
+      failed.map(async ({ id }) => (await client.job(id)).payload as { bodyBase64: string }),
     );
-    assert.equal(failures.length, count);
+    const bodies = kept.map(({ bodyBase64 }) => atob(bodyBase64)).sort();
+    assert.ok(bodies.join() === unreadable.join(), `${bodies.map(({ length }) => length)} bytes`);
+    const failures = failed.map(({ error }) => error?.message);
     for (const message of failures) {
       assert.match(`${message}`, /^the source trip can't read a message: .*(topic|queue) "trip"/);
     }

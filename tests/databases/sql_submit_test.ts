@@ -279,7 +279,7 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     const { app, client } = scene;
     await app.run("begin");
     const deep = await app.submit(
-      "'payload', repeat('[', 200) || repeat(']', 200), queue => 'bad'",
+      "'payload', repeat('[', 200) || repeat('\"\",', 80000) || '0' || repeat(']', 200), queue => 'bad'",
     );
     const late = await app.submit(
       `'payload', '7', queue => 'bad', options => '{"retry": {"base": "1h", "max": "1s"}}'`,
@@ -290,7 +290,9 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     const { error } = await client.reach(late, "failed");
     assert.equal(error?.name, "SubmissionRefused");
     assert.match(error.message, /retry.base: must not be longer than max/);
-    assert.match((await client.reach(deep, "failed")).error?.message ?? "", /nested at most/);
+    const tooDeep = await client.reach(deep, "failed");
+    assert.match(tooDeep.error?.message ?? "", /nested at most/);
+    assert.equal(String(tooDeep.payload).length, 240_401, "it is kept whole, as a string");
     const { body } = await client.get("/failures?queue=bad");
     assert.equal(JSON.stringify(body).match(/"SubmissionRefused"/g)?.length, 2);
     assert.equal((await client.send(`/job/${late}/retry`)).status, 200);
