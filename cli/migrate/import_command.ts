@@ -8,7 +8,17 @@ import { importJobs } from "../runs/import_jobs.ts";
 
 /** The options of each source, beside `--source`, `--dry-run` and `--id-prefix`. */
 const SOURCE_OPTIONS = {
-  "jobs": ["name", "timezone", "decimal", "text", "column", "sheet", "batch", "skip-started"],
+  "jobs": [
+    "name",
+    "timezone",
+    "decimal",
+    "text",
+    "column",
+    "sheet",
+    "batch",
+    "skip-started",
+    "restart-started",
+  ],
   "crontab": ["timezone", "queue", "user", "home", "secret-variable", "overwrite"],
   "sidekiq": ["timezone", "overwrite"],
   "solid-queue": ["timezone", "overwrite"],

@@ -5,7 +5,8 @@
  * columns were taken is always told, and `--dry-run` tells it before anything is sent.
  *
  * Invariants: cli.I1. A lost answer makes no job twice: each has an id that only this run knows. cli.I2. With
- * `--id-prefix`, or ids in the file, the same holds for a second run of the same file.
+ * `--id-prefix`, or ids in the file, the same holds for a second run of the same file. cli.I3. A job that has
+ * started is imported only if the caller says so; without a choice, no exported job is.
  *
  * Not here: what the file says (import/job_file.ts).
  * @module
@@ -17,15 +18,14 @@ import { Requester } from "../../sdk/typescript/client/requester.ts";
 import { EXIT, readCount, type RunProgram, type Values } from "../command.ts";
 import { clientOptions, connect } from "../connection.ts";
 import { problemText } from "../error_text.ts";
-import { STARTS_OVER } from "../../services/import/exported.ts";
 import { FileError, NoHeaderError } from "../../services/import/file_error.ts";
-import { type FileJob, type FileOptions, jobsOf } from "../../services/import/job_file.ts";
+import type { FileJob, FileOptions } from "../../services/import/job_file.ts";
 import type { JobTable, TableOptions } from "../../services/import/job_table.ts";
 import { Progress } from "../progress.ts";
 import { table } from "../table.ts";
-import type { FileInput } from "../../services/import/file_input.ts";
 import type { World } from "../world.ts";
 import { isItemWithId, ItemOrder, type LineOutcome, submitItems } from "./import_items.ts";
+import { openJobs, startedChoiceOf } from "./import_started.ts";
 import { rehearsal } from "../../gateway/jobs/submit/rehearsal.ts";
 
 /** Refused lines that are told one by one, and warnings; the rest are counted. */
@@ -77,11 +77,11 @@ export const importJobs: RunProgram = async (plan, world) => {
   const submit = values["dry-run"] === true ? null : submitter(plan, world);
   const progress = new Progress(world);
   const startedMs = world.nowMs();
-  const skipsStarted = values["skip-started"] === true;
-  const terms = { batch, prefix: values["id-prefix"], skipsStarted, report, options };
+  const choice = startedChoiceOf(values);
+  const terms = { batch, prefix: values["id-prefix"], report };
   try {
-    const input = await world.openFile(path);
-    for await (const { items, bytesRead } of batches(input, terms)) {
+    const { jobs, bytes } = await openJobs(() => world.openFile(path), { choice, options });
+    for await (const { items, bytesRead } of batches(jobs, terms)) {
       if (lacksZone) continue;
       if (submit === null) await rehearse(report, items);
       else {
@@ -91,7 +91,7 @@ export const importJobs: RunProgram = async (plan, world) => {
           outcomes[at]!.kind === "accepted" && job.id === undefined && !sharesKey(job)
         ).length;
       }
-      progress.show({ done: bytesRead, total: input.bytes, note: summary(report) });
+      progress.show({ done: bytesRead, total: bytes, note: summary(report) });
     }
   } catch (error) {
     if (!(error instanceof FileError || error instanceof TextError)) throw error;
@@ -212,25 +212,20 @@ function tell(report: ImportReport, { json, world }: Telling): void {
 interface BatchTerms {
   readonly batch: number;
   readonly prefix: string | undefined;
-  readonly skipsStarted: boolean;
   readonly report: ImportReport;
-  readonly options: FileOptions;
 }
 
 /** The file's jobs, so many at a time; what is none is counted as refused. */
 async function* batches(
-  input: FileInput,
-  { batch, prefix, skipsStarted, report, options }: BatchTerms,
+  jobs: AsyncIterable<FileJob>,
+  { batch, prefix, report }: BatchTerms,
 ): AsyncGenerator<{ readonly items: readonly ImportItem[]; readonly bytesRead: number }> {
   let items: ImportItem[] = [];
   let chars = 0;
   let bytesRead = 0;
-  for await (const found of jobsOf(input, options)) {
+  for await (const found of jobs) {
     bytesRead = found.bytesRead;
-    const { line, losses: { hasStarted, warnings } = { hasStarted: false, warnings: [] } } = found;
-    const job = hasStarted && skipsStarted
-      ? "has started, and --skip-started leaves it out: let it finish where it is"
-      : found.job;
+    const { line, job, losses } = found;
     if (typeof job === "string") {
       refuse(report, line, { status: null, why: job });
       continue;
@@ -238,10 +233,7 @@ async function* batches(
     items.push({
       line,
       job: withId(job, prefix === undefined ? undefined : `${prefix}${line}`),
-      warnings: [
-        ...hasStarted ? [`${STARTS_OVER}; --skip-started leaves it out`] : [],
-        ...warnings,
-      ],
+      warnings: losses?.warnings ?? [],
     });
     chars += found.chars;
     if (items.length < batch && chars < CHUNK_CHARS_MAX) continue;

@@ -250,18 +250,22 @@ Deno.test("import says when correcting the file and importing it again would rep
   assert.equal(await warns('{"name":"a"}'), false);
 });
 
-Deno.test("import says what an exported job loses, and --skip-started leaves out one that has run", async () => {
+/** A waiting job as the API shows it, and the same after it has started. */
+async function exportedJobs() {
   const from = setup();
   const { id } = (await from.ask("POST /job", { body: { name: "order", delay: "1h" } })).json;
   const job = (await from.ask(`GET /job/${id}`)).json;
+  return { job, started: { ...job, id: "begun", startedAt: job["createdAt"] } };
+}
+
+Deno.test("import says what an exported job loses", async () => {
+  const { job } = await exportedJobs();
   const run = (changes: object, ...args: string[]) =>
     imported(setup(), JSON.stringify({ jobs: [{ ...job, ...changes }] }), ...args);
-  const started = { startedAt: job["createdAt"] };
   for (const args of [[], ["--dry-run"]]) {
     assert.deepEqual((await run({}, ...args)).complaints, []);
     for (
       const [changes, warning] of [
-        [started, /^line 1: .*finished steps run again.*--skip-started/],
         [{ flowId: "f" }, /^line 1: .*without its flow f/],
         [{ uniqueKey: "k" }, /^line 1: .*without its unique/],
       ] as const
@@ -270,6 +274,29 @@ Deno.test("import says what an exported job loses, and --skip-started leaves out
       assert.deepEqual([code, warning.test(complaints.join())], [0, true], complaints.join());
     }
   }
-  assert.match((await run(started, "--skip-started")).printed.join(), /^0 accepted {2}1 refused/);
-  assert.match((await run({}, "--skip-started")).printed.join(), /^1 accepted/);
+});
+
+Deno.test("import takes nothing of a file or a pipe with a started job, unless the caller chooses (cli.I3)", async () => {
+  const { job, started } = await exportedJobs();
+  const text = [job, started].map((one) => JSON.stringify(one)).join("\n");
+  for (const bytes of [text.length, null]) {
+    const run = async (...args: string[]) => {
+      const { gateway, jobs } = setup();
+      const { world, complaints } = fakeWorld({
+        openFile: () =>
+          Promise.resolve({ bytes, pieces: ReadableStream.from([{ text, bytesRead: 0 }]) }),
+        fetch: async (input, init) => await gateway.fetch(new Request(input, init)),
+      });
+      const code = await execute(["import", "-", "--batch", "1", ...args], world, { version: "1" });
+      const { records } = await jobs.list({ filter: {}, order: "oldest", limit: 10 });
+      return { outcome: [code, records.length], told: complaints.join() };
+    };
+    for (const args of [[], ["--dry-run"], ["--skip-started", "--restart-started"]]) {
+      const { outcome, told } = await run(...args);
+      assert.deepEqual(outcome, [2, 0]);
+      assert.match(told, /--skip-started.*--restart-started/);
+    }
+    assert.deepEqual((await run("--skip-started")).outcome, [1, 1]);
+    assert.deepEqual((await run("--restart-started")).outcome, [0, 2]);
+  }
 });

@@ -26,6 +26,11 @@ const FIELD_LABELS = {
   "-": "Skip column",
 };
 const MARKS = [["", "Detect automatically"], [".", "Point: 1,234.50"], [",", "Comma: 1.234,50"]];
+const STARTED = [
+  ["", "Refuse the file"],
+  ["skip", "Leave them out"],
+  ["restart", "Start them over: their finished steps run again"],
+];
 const TYPING_MS = 400;
 
 /** @param {import("../app.js").Page} page */
@@ -99,6 +104,10 @@ class Import {
         listField("Text columns", "texts", {
           hint: "Columns to import as text even if they look like numbers.",
         }),
+      ),
+      folded(
+        "Exported jobs",
+        selectField("Jobs that have started", "started", { choices: STARTED }),
       ),
     );
     writeFields(node, { timezone: LOCAL_ZONE });

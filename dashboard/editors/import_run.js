@@ -20,6 +20,7 @@ const OPTIONS = [
   [/^.*--name HANDLER.*/, 'Choose the handler of these jobs: no column is called "name".'],
   [/import the column as text with --text .*/, 'name the column under "Text columns"'],
   [/choose one with --sheet/, 'choose one under "Sheet"'],
+  [/Leave such jobs out with --skip-started.*/, 'Choose what happens to it under "Exported jobs".'],
   [/--text/, '"Text columns"'],
   [/use --decimal point or --decimal comma/, 'choose the "Decimal mark"'],
   [/--decimal comma/, 'a comma as "Decimal mark"'],

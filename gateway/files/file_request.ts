@@ -4,6 +4,7 @@
  */
 import { eventFilterShape } from "../../config/event_filter.ts";
 import { z } from "../../deps.ts";
+import { STARTED_CHOICES } from "../../services/import/started_jobs.ts";
 import { userDefinedName } from "../schemas/fields.ts";
 
 /** Bytes of one file: it is read whole, and its jobs are one answer. */
@@ -18,7 +19,7 @@ const content = z.string()
   .meta({ description: "The file's bytes, at most 4 MiB, in base64." });
 const title = z.string().min(1).max(1_000);
 
-/** The body of `POST /files/jobs`. All but `content` is for tables, as in `orrery import`. */
+/** The body of `POST /files/jobs`. All but `content` and `started` is for tables, as in `orrery import`. */
 export const jobFileSchema = z.strictObject({
   content,
   name: userDefinedName.optional().meta({ description: "The handler for all rows." }),
@@ -29,6 +30,10 @@ export const jobFileSchema = z.strictObject({
     .meta({ description: "Columns to always treat as text." }),
   fields: z.record(title, title).optional()
     .meta({ description: "Maps column titles to job fields; `-` skips a column." }),
+  started: z.enum(STARTED_CHOICES, "must be skip or restart").optional().meta({
+    description: "Exported jobs that have started are left out, or repeat their finished steps. " +
+      "Without this field, a file that has one is refused.",
+  }),
 }).meta({ id: "JobFile" });
 
 /** What a file of jobs holds. */

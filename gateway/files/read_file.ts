@@ -6,10 +6,10 @@ import { listEvents, readCalendar } from "../../actors/calendar/file.ts";
 import type { z } from "../../deps.ts";
 import { sha256 } from "../../runtime/builtin_module_driver.ts";
 import { isWorkbook, LINE_END, TextError, textOf } from "../../runtime/files/text.ts";
-import { STARTS_OVER } from "../../services/import/exported.ts";
 import { FileError, orFileError, SheetChoiceError } from "../../services/import/file_error.ts";
 import { type FileOptions, jobsOf } from "../../services/import/job_file.ts";
 import type { JobTable } from "../../services/import/job_table.ts";
+import { asChosen, type StartedChoice } from "../../services/import/started_jobs.ts";
 import { rehearsal } from "../jobs/submit/rehearsal.ts";
 import type { FileInput } from "../../services/import/file_input.ts";
 import { writeJson } from "../../sdk/typescript/client/json_text.ts";
@@ -53,7 +53,12 @@ export async function readFile(request: FileRequest): Promise<FileOutcome> {
 }
 
 /** A {@link JobFileRead} as JSON. Jobs are kept as text, which takes a fraction of the memory of their objects. */
-async function readJobs(bytes: Uint8Array, options: Omit<FileOptions, "table">): Promise<string> {
+async function readJobs(
+  bytes: Uint8Array,
+  { started, ...options }: Omit<FileOptions, "table"> & {
+    readonly started?: StartedChoice | undefined;
+  },
+): Promise<string> {
   const tooLarge = new FileError(`expands to over 32 MiB of jobs: ${LARGER_FILES}`);
   const input = inputOf(bytes);
   const read: Omit<JobFileRead, "jobs"> = { columns: [], errors: [], warnings: [] };
@@ -68,9 +73,8 @@ async function readJobs(bytes: Uint8Array, options: Omit<FileOptions, "table">):
   const limits = { yamlCharsMax: YAML_CHARS_MAX, unpackedBytesMax: UNPACKED_BYTES_MAX };
   const seen = new Map<string, number>();
   let chars = 0;
-  for await (
-    const { line, job, losses } of jobsOf(input, { ...options, ...limits, table })
-  ) {
+  for await (const found of jobsOf(input, { ...options, ...limits, table })) {
+    const { line, job, losses } = asChosen(found, started);
     if (jobs.length + read.errors.length === FILE_LINES_MAX) throw new FileError(TOO_MANY);
     const json = writeJson(job);
     chars += json.length;
@@ -82,9 +86,7 @@ async function readJobs(bytes: Uint8Array, options: Omit<FileOptions, "table">):
       jobs.push(`{"line":${line},"job":${json},"digest":"${digestOf(json, seen)}"}`);
     } else read.errors.push({ line, why: problems.join("; ").slice(0, WHY_CHARS_MAX) });
     if (read.warnings.length >= WARNINGS_MAX) continue;
-    const lost = typeof job === "string" || losses === undefined
-      ? []
-      : [...losses.hasStarted ? [STARTS_OVER] : [], ...losses.warnings];
+    const lost = typeof job === "string" ? [] : losses?.warnings ?? [];
     read.warnings.push(...[...lost, ...warnings].map((warning) => `line ${line}: ${warning}`));
   }
   return `{"jobs":[${jobs.join()}],${writeJson(read).slice(1)}`;

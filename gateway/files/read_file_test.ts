@@ -81,3 +81,17 @@ Deno.test("readFile() refuses the jobs that POST /job refuses, and columns that 
     assert.match(errors[0]?.why ?? "", why, text.slice(0, 60));
   }
 });
+
+Deno.test("readFile() refuses a file with a started job, unless the caller chooses", async () => {
+  const time = "2027-01-01T00:00:00Z";
+  const shown = { state: "scheduled", createdAt: time, runAt: time, maxAttempts: 3, sla: {} };
+  const started = { ...shown, name: "order", retention: {}, expiresAt: null, startedAt: time };
+  const file = { kind: "jobs", content: btoa(JSON.stringify([{ name: "a" }, started])) } as const;
+  assert.match(JSON.stringify(await readFile(file)), /^\{"problem":"the job in line 2 has started/);
+  for (const [choice, lines] of [["skip", [1]], ["restart", [1, 2]]] as const) {
+    const outcome = await readFile({ ...file, started: choice });
+    assert.ok("json" in outcome);
+    const { jobs } = jobFileResponseSchema.parse(JSON.parse(outcome.json));
+    assert.deepEqual(jobs.map(({ line }) => line), lines);
+  }
+});

@@ -109,19 +109,17 @@ export function jobRequestOf(job: Document): Document | string {
 
 /** What an exported job has, and its request lacks. */
 export interface Losses {
+  /** It is an export, and no request. */
+  readonly isExported: boolean;
   /** It has run before, so its request repeats work. */
   readonly hasStarted: boolean;
   readonly warnings: readonly string[];
 }
 
-/** The warning for a job with {@link Losses.hasStarted}. */
-export const STARTS_OVER =
-  "the job has started, and starts over without its steps, signals and checkpoint, so its " +
-  "finished steps run again";
-
 /** What is lost when `job` is made again; nothing if it is a request itself. */
-export function lossesOf({ startedAt, flowId, uniqueKey, signals }: Document): Losses {
+export function lossesOf({ createdAt, startedAt, flowId, uniqueKey, signals }: Document): Losses {
   return {
+    isExported: createdAt !== undefined,
     hasStarted: startedAt != null,
     warnings: [
       ...flowId == null ? [] : [
