@@ -32,7 +32,7 @@ import { briefError, type ErrorReport } from "./attempt/error.ts";
 import { firstStartOf } from "./first_start.ts";
 import { refusedWaits, WAITING } from "./attempt/suspension.ts";
 import { afterAttempt } from "./attempt/step_starts.ts";
-import { submittedAfterRerun } from "./submitting/after_rerun.ts";
+import { doubtAfterRerun, submittedAfterRerun } from "./submitting/after_rerun.ts";
 import { draftsOfSubmissions } from "./submitting/submission_drafts.ts";
 import type { WaitReport } from "./attempt/waits.ts";
 import { NO_WAITS } from "./waits/state.ts";
@@ -151,6 +151,11 @@ export function ended(
   if (outcome.kind === "cancelled" && isPastCancelTime(job, context.nowMs)) {
     // The attempt's own timer was faster than the job's deadline actor.
     return ended(cancelLate(job, context).state, message, context, terms);
+  }
+  const doubt = outcome.kind === "ok" && doubtAfterRerun(job, outcome.submissions);
+  if (doubt) {
+    const mismatch = { kind: "error", error: doubt, retryable: false } as const;
+    return ended(job, { ...message, outcome: mismatch }, context, terms);
   }
   const holds = outcome.kind === "error" && isMismatch(outcome.error) &&
     !terms.failsOnMismatch;

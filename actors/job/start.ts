@@ -213,7 +213,9 @@ export function submitterOf(job: JobState): SubmissionScope {
   const scope: Mutable<SubmissionScope> = { series: `${createdAtMs}.${firstRunOf(job)}`, queue };
   if (waits?.fromStep) {
     scope.childSeries = `${createdAtMs}.${run}.${waits.undoRounds ?? 0}`;
-    if (waits.fromStep.earlier) scope.earlier = waits.fromStep.earlier;
+    const { earlier, submitted } = waits.fromStep;
+    if (earlier) scope.earlier = earlier;
+    if (earlier?.jobs.length) scope.earlierIds = submitted;
     scope.stepSeries = waits.fromStep.resubmitting
       .map(({ name, turn, run }) => ({ name, turn, series: `${createdAtMs}.${run}` })); // (job.R3)
   } else if (waits?.undoRounds) scope.childSeries = `${createdAtMs}.${roundOf(job)}`;

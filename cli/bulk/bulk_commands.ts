@@ -31,7 +31,6 @@ export const RERUN = [
   "rerun-id",
   "only-items",
   "only-failed",
-  "submit-changed",
 ] as const;
 
 export const BULK_COMMANDS: Commands = {
@@ -88,17 +87,15 @@ export function rerunOf(
   values: Values,
 ): Pick<
   JobFilter,
-  "fromStep" | "fromTurn" | "rerunId" | "onlyItems" | "onlyFailed" | "submitChanged"
+  "fromStep" | "fromTurn" | "rerunId" | "onlyItems" | "onlyFailed"
 > {
   const { "from-step": fromStep, "from-turn": turn, "rerun-id": rerunId } = values;
-  const { "only-items": onlyItems, "submit-changed": submitChanged } = values;
   return given({
     fromStep,
     fromTurn: optionalNumber("from-turn", turn),
     rerunId,
-    onlyItems,
+    onlyItems: values["only-items"],
     onlyFailed: values["only-failed"],
-    submitChanged,
   });
 }
 

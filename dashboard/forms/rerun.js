@@ -17,10 +17,6 @@ export const RERUN_CHOICES = /** @type {const} */ ({
     "The step is a fan-out, whose completed items keep their results. Skipped items run too.",
   ],
   onlyItems: ["Keep the steps of other items.", "Only if no item needs another's result."],
-  submitChanged: [
-    "Submit changed jobs.",
-    "A job with another payload is created beside the old one.",
-  ],
 });
 
 /**
@@ -54,9 +50,6 @@ export async function rerunFrom(id, { name, turn, onlyFailed }, load) {
     fields: [
       preview.node,
       ...name.includes(" [key ") ? [preview.choice("onlyItems")] : [],
-      ...effects.some(({ effect }) => effect === "submitted")
-        ? [preview.choice("submitChanged")]
-        : [],
       ...answer.flowJobs ? [resumeChoice(resume)] : [],
     ],
     confirm: onlyFailed ? "Retry the items" : "Rerun the job",

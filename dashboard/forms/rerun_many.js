@@ -34,7 +34,6 @@ export async function rerunMany(jobs) {
       ),
       choiceField("onlyFailed"),
       choiceField("onlyItems"),
-      choiceField("submitChanged"),
     ],
     value: last,
     confirm: "Preview",

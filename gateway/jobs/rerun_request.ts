@@ -37,10 +37,6 @@ export const rerunShape = {
     description:
       "With `fromStep` of a fan-out: only its failed, cancelled and skipped items run, and the others keep their results.",
   }),
-  submitChanged: z.boolean().optional().meta({
-    description:
-      "With `fromStep`: a call of `ctx.submit` whose payload has changed creates another job.",
-  }),
 };
 
 type RerunFields = z.output<z.ZodObject<typeof rerunShape>>;
@@ -52,9 +48,7 @@ export function checkRerun(
   const refuse = (path: string, message: string) =>
     context.addIssue({ code: "custom", path: [path], message });
   if (request.fromStep === undefined) {
-    for (
-      const name of ["fromTurn", "rerunId", "onlyItems", "onlyFailed", "submitChanged"] as const
-    ) {
+    for (const name of ["fromTurn", "rerunId", "onlyItems", "onlyFailed"] as const) {
       if (request[name] !== undefined) refuse(name, "needs fromStep");
     }
     return;
@@ -68,8 +62,7 @@ export function checkRerun(
 
 /** Undefined: the request names no step. */
 export function rerunWishOf(
-  { fromStep: step, fromTurn: turn = 1, rerunId: id, onlyItems, onlyFailed, submitChanged }:
-    RerunFields,
+  { fromStep: step, fromTurn: turn = 1, rerunId: id, onlyItems, onlyFailed }: RerunFields,
 ): RerunWish | undefined {
   return step === undefined ? undefined : {
     step,
@@ -77,6 +70,5 @@ export function rerunWishOf(
     ...(id !== undefined && { id }),
     ...(onlyItems && { onlyItems }),
     ...(onlyFailed && { onlyFailed }),
-    ...(submitChanged && { submitsChanged: true }),
   };
 }

@@ -145,18 +145,21 @@ function payloadOf(text: string): JsonPart {
   return new JsonPart(text);
 }
 
-/** Its id, and if that is only the call's number, what a rerun knows it by. */
+/** Its id, and if that doesn't tell whether an earlier run has made the call, what a rerun knows it by. */
 function identityOf(
   request: Request,
   { call, origin, queue }: { call: JobRequestCall; origin: Origin; queue: string },
-): Pick<Submission, "id" | "relay" | "traits" | "place"> {
+): Pick<Submission, "id" | "relay" | "traits" | "place" | "hasNewKey"> {
   const place = call.step ?? origin.count;
   const named = naming(request, { origin, queue, place });
-  if ((call.step ?? request.key ?? request.id) !== undefined) return named;
+  if ((call.step ?? request.id) !== undefined) return named;
+  const { earlier, earlierIds, childSeries: series } = origin.submitter;
+  const hasKey = request.key !== undefined;
+  if (hasKey && (earlierIds?.includes(named.id) ?? true)) return named;
   const { name, concurrencyKey, delay, runAt } = request;
   const options = JSON.stringify([request.queue, concurrencyKey, delay, runAt]);
-  const traits = traitsOf({ id: named.id, name, payload: call.payload, options });
-  const { earlier, childSeries: series } = origin.submitter;
+  const traits = traitsOf({ id: named.id, name, payload: call.payload, options, concurrencyKey });
+  if (hasKey) return { ...named, traits, hasNewKey: true };
   if (earlier === undefined || series === undefined) return { ...named, traits };
   const anew = { ...origin, submitter: { ...origin.submitter, series } };
   return { ...naming(request, { origin: anew, queue, place }), traits, place: named.id };

@@ -289,8 +289,6 @@ type RetryOptions struct {
 	RerunID string `json:"rerunId,omitempty"`
 	// OnlyItems keeps the steps that have other keys than FromStep, even if they began later.
 	OnlyItems bool `json:"onlyItems,omitempty"`
-	// SubmitChanged lets the rerun submit a job again if its payload has changed.
-	SubmitChanged bool `json:"submitChanged,omitempty"`
 	// OnlyFailed runs only the failed items of the fan-out FromStep again.
 	OnlyFailed bool `json:"onlyFailed,omitempty"`
 

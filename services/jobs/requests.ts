@@ -82,8 +82,6 @@ export interface RerunWish {
   readonly onlyItems?: true | undefined;
   /** The step is a fan-out, and only its failed items run again. */
   readonly onlyFailed?: true | undefined;
-  /** A call of `ctx.submit` with another payload than before makes a job. */
-  readonly submitsChanged?: true | undefined;
   /** A job takes a rerun with this id only once. */
   readonly id?: string;
   /** Without an id, any earlier rerun from this step counts as this one. */

@@ -81,7 +81,7 @@ async function scene() {
       ].map((name) => [name, { [name]: true }]),
     ),
     ...Object.fromEntries(
-      ["onlyItems", "onlyFailed", "submitChanged"].map((name) => [name, { ...STEP, [name]: true }]),
+      ["onlyItems", "onlyFailed"].map((name) => [name, { ...STEP, [name]: true }]),
     ),
     asOf: { asOf: MIDDLE },
     limit: { limit: 2 },

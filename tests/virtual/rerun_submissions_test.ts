@@ -28,9 +28,9 @@ async function mailing(
     ids: () => job.result() as Promise<string[]>,
     log: async () => JSON.stringify(await job.logs()),
     /** Returns who gets a mail. */
-    async mend(recipients: string[], options = {}) {
+    async mend(recipients: string[], how: Parameters<typeof job.retry>[0] = { fromStep: "find" }) {
       [terms.recipients, sent.length] = [recipients, 0];
-      await job.retry({ fromStep: "find", ...options });
+      await job.retry(how);
       await node.pass("1s");
       return sent.toSorted();
     },
@@ -51,53 +51,80 @@ Deno.test("a rerun creates only the new jobs, even if the old ones are gone", as
   assert.deepEqual(await mend(["a", "b", "c", "d", "d"]), ["d"]);
 });
 
-Deno.test("with submitChanged, a new call before the old ones gets its own id", async () => {
+Deno.test("a new call before the old ones gets its own id", async () => {
   const { mend, ids, job, log } = await mailing(["b", "c"]);
-  assert.deepEqual(await mend(["a", "b", "c"], { submitChanged: true }), ["a"]);
+  assert.deepEqual(await mend(["a", "b", "c"]), ["a"]);
   assert.deepEqual((await job.get()).submitted, await ids());
   assert.doesNotMatch(await log(), /no job|has returned/);
 });
 
-Deno.test("a time in the payload, a unique key or a tenant doesn't confuse the recipients", async () => {
-  let atMs = Date.parse("2027-01-01T00:00:00Z");
+Deno.test("another payload, unique key or tenant is another job, also in the place of an old one", async () => {
   const ways: Parameters<typeof mailing>[1][] = [
-    (ctx, to) => ctx.submit("mail", { to, at: new Date(++atMs), atMs }),
+    undefined,
+    (ctx, to) => ctx.submit("mail", { to, at: new Date(0) }),
     (ctx, to) => ctx.submit("mail", { to }, { unique: { key: to } }),
     (ctx, to) => ctx.submit("mail", null, { concurrencyKey: to }),
   ];
   for (const way of ways) {
-    const { mend, ids } = await mailing(["b", "c"], way);
+    const { mend, ids, job } = await mailing(["b", "c"], way);
     const old = await ids();
-    assert.deepEqual(await mend(["a", "b", "c"]), ["a"]);
-    assert.deepEqual((await ids()).slice(1), old);
+    assert.deepEqual(await mend(["a", "c"]), ["a"]);
+    assert.deepEqual([await ids(), (await ids())[1]], [(await job.get()).submitted, old[1]]);
   }
 });
 
-Deno.test("another payload makes a job only with submitChanged, as the dry run and the log say", async () => {
-  const { mend, ids, log, orrery, job, pass, client } = await mailing(["wrong"]);
-  const old = await ids();
+Deno.test("the dry run says that another payload makes a job, and the command line reruns so", async () => {
+  const { mend, orrery, job } = await mailing(["wrong"]);
   const { out } = await orrery(`retry ${job.id} --from-step find --dry-run`);
-  assert.match(out.replace(/\s+/g, " "), /only in its payload, unless with submitChanged/);
-  assert.deepEqual([await mend(["right"]), await ids()], [[], old]);
-  assert.match(await log(), /no job \\"mail\\" is created.*--submit-changed/);
-  await orrery("retry-all --name main --from-step find --submit-changed --rerun-id again");
-  await pass("1s");
-  assert.deepEqual((await client.job((await ids())[0]!).get()).payload, { to: "right" });
-  assert.deepEqual(await mend(["right", "third"], { submitChanged: true }), ["third"]);
+  assert.match(out.replace(/\s+/g, " "), /with another payload, even by a random id, creates/);
+  assert.equal((await orrery(`retry ${job.id} --from-step find --submit-changed`)).code, 2);
+  assert.deepEqual(await mend(["right"]), ["right"]);
+});
+
+Deno.test("a payload that differs only in a time holds the job, until its call has a key", async () => {
+  let [atMs, hasKey] = [Date.parse("2027-01-01T00:00:00Z"), false];
+  const { mend, ids, job, pass, log } = await mailing(
+    ["b", "c"],
+    (ctx, to) => ctx.submit("mail", { to, at: new Date(++atMs), atMs }, hasKey ? { key: to } : {}),
+  );
+  const old = await ids();
+  assert.deepEqual(await mend(["a", "b", "c"]), []);
+  await pass("10m");
+  const { heldSince, error } = await job.get();
+  assert.match(heldSince!, /T12:00:01/, "its tries don't end the hold");
+  assert.match(error!.message, /"mail" differs from .* only in a time.*a key.*--accept-change/);
+  hasKey = true;
+  assert.deepEqual(await mend([], {}), ["a"]);
+  assert.deepEqual((await ids()).slice(1), old);
+  assert.match(await log(), /no job \\"mail\\" is created.*another time/);
+  assert.deepEqual(await mend(["a", "b", "c", "d"]), ["d"]);
+});
+
+Deno.test("an operator can accept what only looks like another time, for one rerun", async () => {
+  const { mend, ids, job } = await mailing(["1000000001"]);
+  for (const to of ["1000000002", "1000000003"]) {
+    assert.deepEqual(await mend([to]), []);
+    assert.deepEqual(await mend([], { acceptChange: true }), [to]);
+    assert.deepEqual(await ids(), (await job.get()).submitted);
+  }
+});
+
+Deno.test("a call that has always had a key doesn't take the place of an equal one without", async () => {
+  const { mend, ids } = await mailing(
+    ["keyed", "plain"],
+    (ctx, how) => ctx.submit("mail", { to: "a" }, how === "keyed" ? { key: "k" } : {}),
+  );
+  const old = await ids();
+  assert.deepEqual([await mend(["keyed", "plain"]), await ids()], [[], old]);
 });
 
 Deno.test("the log corrects an id that later calls have proved wrong", async () => {
-  const { mend, job, log } = await mailing(["b"]);
-  assert.deepEqual(await mend(["a", "b"]), ["a"]);
+  const { mend, job, log } = await mailing(
+    ["1h"],
+    (ctx, delay) => ctx.submit("mail", { to: "a" }, { delay }),
+  );
+  await mend(["2h", "1h"]);
   assert.ok((await log()).includes(`but that job is ${(await job.get()).submitted?.[0]}.`));
-});
-
-Deno.test("calls whose payloads have all changed get the ids of the old jobs", async () => {
-  const { mend, ids, log } = await mailing(["b", "c"]);
-  const old = await ids();
-  assert.deepEqual([await mend(["x", "y"]), await ids()], [[], old]);
-  assert.deepEqual([await mend(["x", "y", "z"]), (await ids()).slice(0, 2)], [["z"], old]);
-  assert.doesNotMatch(await log(), /has returned/);
 });
 
 Deno.test("an added call that equals an earlier one gets the id of its own job", async () => {

@@ -2,8 +2,10 @@
  * AfterRerun: which of its submissions a job creates when it completes after a rerun (job.R3), and what it logs of the rest.
  * @module
  */
+import { type ErrorReport, REPLAY_MISMATCH } from "../attempt/error.ts";
+import type { JobState } from "../state.ts";
 import type { FromStep } from "../waits/state.ts";
-import { differenceOf, LikelyIds, pairsOf } from "./pairing.ts";
+import { differenceOf, doubtfulPairOf, LikelyIds, pairsOf } from "./pairing.ts";
 import type { KnownJob, Submission } from "./submission.ts";
 
 interface Submitted {
@@ -13,6 +15,24 @@ interface Submitted {
   readonly lines: readonly string[];
   /** With the added jobs. */
   readonly fromStep: FromStep;
+}
+
+/** The error that holds a job whose rerun may be about to submit a job twice; undefined: there is no doubt. */
+export function doubtAfterRerun(
+  { waits, run }: JobState,
+  submissions: readonly Submission[] = [],
+): ErrorReport | undefined {
+  const earlier = waits?.fromStep?.earlier;
+  if (earlier === undefined) return undefined;
+  const change = `the times in the submissions of run ${run}`;
+  const doubt = !waits!.accepted?.includes(change) && doubtfulPairOf(submissions, earlier);
+  if (!doubt) return undefined;
+  const message = `the payload that this rerun submits to "${doubt.call.job.name}" differs from ` +
+    `that of the earlier job ${doubt.job.id} only in a time, or in a number that looks like one, ` +
+    "so nothing is submitted yet. If it is the same job, give that call of ctx.submit a key, and " +
+    "deploy. To create all such jobs beside the earlier ones, retry with acceptChange " +
+    "(--accept-change)";
+  return { name: REPLAY_MISMATCH, message, details: { change } };
 }
 
 export function submittedAfterRerun(
@@ -28,11 +48,13 @@ export function submittedAfterRerun(
     const given = likely?.of(one) ?? one.id;
     const correction =
       `ctx.submit has returned the id ${given} for "${one.job.name}", but that job ` +
-      `is ${ids[at]}. If you use the id, give the call a key`;
+      `is ${ids[at]}${one.hasNewKey ? "" : ". If you use the id, give the call a key"}`;
     return [whyWithheld(one, pairs.get(one)) ?? [], given === ids[at] ? [] : correction].flat();
   });
   if (earlier === undefined) return { added, ids, lines, fromStep };
-  const known = added.flatMap(({ id, traits, place }) => traits ? { id, traits, place } : []);
+  const known = added.flatMap(({ id, traits, place, hasNewKey }) =>
+    traits && !hasNewKey ? { id, traits, place } : []
+  );
   return {
     added,
     ids,
@@ -44,8 +66,7 @@ export function submittedAfterRerun(
 function whyWithheld(call: Submission, job: KnownJob | undefined): string | undefined {
   const difference = job && differenceOf(call, job);
   const why = difference && {
-    payload:
-      "with another payload. To create such jobs, rerun with submitChanged (--submit-changed)",
+    time: "without a key, and with another time in its payload",
     options: "with the same payload and other options",
     unknown: "at this place. That job is gone, so check whether it was the same",
   }[difference];

@@ -1,9 +1,10 @@
 /**
  * Pairing: which calls of `ctx.submit` in a rerun stand for jobs that an earlier run has created.
  *
- * Intuition: a mended result adds, removes and reorders calls, so their numbers say nothing. Equal calls are paired first.
- * One that is left over then takes a left-over job of its handler, because a payload with a timestamp is never equal.
- * Not here: calls with a key or an id, and those inside steps. Their ids say what they are.
+ * Intuition: a mended result adds, removes and reorders calls, so their numbers say nothing. A call stands for an old job
+ * with its payload, and one with another payload is another job. But a payload with a timestamp is never equal, so only
+ * its author knows: by giving the call a key, they say that it is the same job.
+ * Not here: calls with an id or with a key that an earlier run had, and those inside steps. Their ids say what they are.
  * @module
  */
 import { checkOf } from "../attempt/waits.ts";
@@ -11,31 +12,43 @@ import type { EarlierJobs, KnownJob, Traits } from "./submission.ts";
 
 /** In ISO 8601, or in seconds since 1970 or their thousandths. */
 const TIME = /\d{4}-\d\d-\d\d[T ]\d\d:[\d:.]+|\b[12]\d{9}(?:\d{3}){0,3}(?:\.\d+)?\b/g;
-/** How many traits are equal, from the first on. */
-const LIKENESS = { all: 4, payload: 3, timelessPayload: 2, handler: 1 } as const;
+/** How many traits are equal, from the first on. Of a job without traits, only its place can be. */
+const LIKENESS = { all: 4, payload: 3, timelessPayload: 2, place: 1, none: 0 } as const;
 
 /** The id of a unique job begins with a hash of its key. `options` is absent where they are unknown. */
 export function traitsOf(
-  { id, name, payload, options }: { id: string; name: string; payload: string; options?: string },
+  { id, name, payload, options, concurrencyKey }: {
+    id: string;
+    name: string;
+    payload: string;
+    options?: string;
+    concurrencyKey?: string | null | undefined;
+  },
 ): Traits {
   const handler = checkOf(id.slice(0, id.indexOf("@") + 1) + name);
   const [whole, timeless] = [checkOf(payload), payload.replace(TIME, "")];
   const traits = [handler, timeless === payload ? whole : checkOf(timeless), whole] as const;
-  return options === undefined ? traits : [...traits, checkOf(options)];
+  if (options === undefined) return traits;
+  return concurrencyKey
+    ? [...traits, checkOf(options), checkOf(concurrencyKey)]
+    : [...traits, checkOf(options)];
 }
 
 /** The calls that make no job, each with the earlier job that it stands for. */
 export function pairsOf<Call extends KnownJob>(
   calls: readonly Call[],
-  earlier: EarlierJobs,
+  { jobs }: EarlierJobs,
 ): Map<Call, KnownJob> {
   const pairs = new Map<Call, KnownJob>();
-  const left = new Set(earlier.jobs);
-  for (let likeness = LIKENESS.all; likeness >= LIKENESS.handler; likeness--) {
+  const left = new Set(jobs);
+  // An old job had no key, so a call without one is more likely to stand for it.
+  const ordered = calls.toSorted((one, other) => +!!one.hasNewKey - +!!other.hasNewKey);
+  for (let likeness: number = LIKENESS.all; likeness > LIKENESS.none; likeness--) {
     for (const mayHaveMoved of [false, true]) {
-      for (const call of calls.filter((call) => !pairs.has(call))) {
+      for (const call of ordered.filter((call) => !pairs.has(call))) {
+        if (likeness === LIKENESS.timelessPayload && !call.hasNewKey) continue;
         const job = [...left].find((job) =>
-          likenessOf(call, job, earlier) === likeness && (mayHaveMoved || isInPlace(call, job))
+          likenessOf(call, job) === likeness && (mayHaveMoved || isInPlace(call, job))
         );
         if (job !== undefined && left.delete(job)) pairs.set(call, job);
       }
@@ -44,49 +57,62 @@ export function pairsOf<Call extends KnownJob>(
   return pairs;
 }
 
-/**
- * The ids that the handler gets for the calls of one attempt, each before the later calls are known. Only they tell a
- * changed call from a new one in its place. Both get the old job's id, as in 0.6.0.
- */
+/** The first call that would make a job although it differs from a left-over old one only in a time. */
+export function doubtfulPairOf<Call extends KnownJob>(
+  calls: readonly Call[],
+  earlier: EarlierJobs,
+): { readonly call: Call; readonly job: KnownJob } | undefined {
+  const pairs = pairsOf(calls, earlier);
+  const left = new Set(earlier.jobs).difference(new Set(pairs.values()));
+  for (const call of calls.filter((call) => !pairs.has(call))) {
+    const job = left.values().find((job) => likenessOf(call, job) === LIKENESS.timelessPayload);
+    if (job !== undefined) return { call, job };
+  }
+  return undefined;
+}
+
+/** The ids that the handler gets for the calls of one attempt, each before the later calls are known. */
 export class LikelyIds {
   /** The call that fits each old job best so far. */
   readonly #takers = new Map<KnownJob, KnownJob>();
 
   constructor(private readonly earlier: EarlierJobs) {}
 
-  of({ id, traits, place }: KnownJob): string {
-    const [call, { earlier }] = [{ id, traits, place }, this];
-    const jobs = earlier.jobs.filter((job) => {
+  of({ id, traits, place, hasNewKey }: KnownJob): string {
+    const call = { id, traits, place, hasNewKey };
+    const jobs = this.earlier.jobs.filter((job) => {
       const taker = this.#takers.get(job) ?? call;
-      return taker.id === id || this.#fitOf(call, job) > this.#fitOf(taker, job);
+      return taker.id === id || fitOf(call, job) > fitOf(taker, job);
     });
-    const job = pairsOf([call], { ...earlier, jobs }).get(call);
-    if (job === undefined || this.#fitOf(call, job) === LIKENESS.handler) return id;
+    const job = pairsOf([call], { jobs }).get(call);
+    if (job === undefined) return id;
     this.#takers.set(job, call);
     return job.id;
   }
-
-  #fitOf(call: KnownJob, job: KnownJob): number {
-    return likenessOf(call, job, this.earlier) + (isInPlace(call, job) ? 0.5 : 0);
-  }
 }
 
-/** Undefined: they are equal, as far as that is known. */
+/** What differs in a pair; undefined: nothing, as far as that is known. */
 export function differenceOf(
   call: KnownJob,
-  { traits }: KnownJob,
-): "unknown" | "payload" | "options" | undefined {
-  if (traits === undefined) return "unknown";
-  const at = traits.findIndex((trait, at) => trait !== call.traits?.[at]);
-  return at < 0 ? undefined : at < LIKENESS.payload ? "payload" : "options";
+  job: KnownJob,
+): "unknown" | "time" | "options" | undefined {
+  if (job.traits === undefined) return "unknown";
+  const likeness = likenessOf(call, job);
+  if (likeness === LIKENESS.timelessPayload) return "time";
+  return likeness === LIKENESS.payload && job.traits[likeness] ? "options" : undefined;
 }
 
-/** 0: they are different jobs. */
-function likenessOf(call: KnownJob, job: KnownJob, { submitsChanged }: EarlierJobs): number {
-  if (call.traits === undefined) return 0;
-  if (job.traits === undefined) return isInPlace(call, job) ? LIKENESS.handler : 0;
+function fitOf(call: KnownJob, job: KnownJob): number {
+  return likenessOf(call, job) + (isInPlace(call, job) ? 0.5 : 0);
+}
+
+function likenessOf(call: KnownJob, job: KnownJob): number {
+  if (call.traits === undefined) return LIKENESS.none;
+  if (job.traits === undefined) return isInPlace(call, job) ? LIKENESS.place : LIKENESS.none;
+  const [tenant, oldTenant] = [call.traits[4], job.traits[4]];
+  if (tenant && oldTenant && tenant !== oldTenant) return LIKENESS.none;
   const at = call.traits.findIndex((trait, at) => trait !== job.traits![at]);
-  return at < 0 ? LIKENESS.all : submitsChanged && at < LIKENESS.payload ? 0 : at;
+  return at < 0 ? LIKENESS.all : at < LIKENESS.timelessPayload ? LIKENESS.none : at;
 }
 
 function isInPlace(call: KnownJob, { id, place = id }: KnownJob): boolean {

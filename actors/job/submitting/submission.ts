@@ -18,9 +18,10 @@ export interface Submission extends FlowJobPlan {
   readonly id: ActorId;
   /** Its id lies in another shard: it is made by a relay, a job of our own (relay.ts). Absent: with the end itself. */
   readonly relay?: Relay;
-  /** As in `KnownJob`. Only a call outside of steps, without a key or an id, has them. */
+  /** As in `KnownJob`. Only a call outside of steps has them, if it has no id, and no key or a new one. */
   readonly traits?: Traits;
   readonly place?: string;
+  readonly hasNewKey?: true;
   /** A step of this attempt has made the call, or one that an earlier attempt has stored; absent: no step. */
   readonly step?: "new" | "stored";
   /** The span that it is submitted in; absent: it is that of the submitting job. */
@@ -43,6 +44,7 @@ export type Traits = readonly [
   timelessPayload: string,
   payload: string,
   options?: string,
+  concurrencyKey?: string,
 ];
 
 /** A submitted job as a rerun knows it (pairing.ts). */
@@ -52,13 +54,13 @@ export interface KnownJob {
   readonly traits?: Traits | undefined;
   /** The id that its call's number had in the first run; absent: `id`. */
   readonly place?: string | undefined;
+  /** Only of a call: its key is one that no earlier run has submitted. */
+  readonly hasNewKey?: true | undefined;
 }
 
 /** What a job that is rerun has submitted before. */
 export interface EarlierJobs {
   readonly jobs: readonly KnownJob[];
-  /** A call with another payload is another job. */
-  readonly submitsChanged?: true | undefined;
 }
 
 /** What an attempt's submissions are made under. */
@@ -71,6 +73,8 @@ export interface SubmissionScope {
   readonly stepSeries?: readonly (StepUse & { readonly series: string })[];
   /** After a rerun. Calls that have traits then get ids from `childSeries`, which no earlier job has. */
   readonly earlier?: EarlierJobs;
+  /** The ids of all jobs of earlier runs, if `earlier` has any. */
+  readonly earlierIds?: readonly string[];
   readonly queue: string;
   /** Where its submissions may go; absent: anywhere. */
   readonly namespaces?: readonly string[];

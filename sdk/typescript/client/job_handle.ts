@@ -304,13 +304,11 @@ export class JobHandle<Payload = unknown, Result = unknown> {
         readonly onlyItems?: boolean;
         /** `fromStep` is a fan-out, and only its failed items run again. */
         readonly onlyFailed?: boolean;
-        /** The rerun submits a job again if its payload has changed. */
-        readonly submitChanged?: boolean;
       } = {},
   ): Promise<Job<Payload, Result>> {
     const { payload, fromStart, acceptChange, resumeFlow, keepTime, signal } = options;
-    const { fromStep, fromTurn, rerunId, onlyItems, onlyFailed, submitChanged } = options;
-    const rerun = { fromStep, fromTurn, rerunId, onlyItems, onlyFailed, submitChanged };
+    const { fromStep, fromTurn, rerunId, onlyItems, onlyFailed } = options;
+    const rerun = { fromStep, fromTurn, rerunId, onlyItems, onlyFailed };
     const json = { payload, fromStart, acceptChange, ...rerun, resumeFlow, keepTime };
     const isPlain = Object.values(json).every((value) => value === undefined);
     const job = await this.#ask({

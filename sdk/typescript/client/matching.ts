@@ -28,7 +28,6 @@ const ONLY_OF_COMMANDS: Readonly<
   rerunId: true,
   onlyItems: true,
   onlyFailed: true,
-  submitChanged: true,
   keepTime: true,
   spread: true,
   descendants: true,

@@ -27,10 +27,8 @@ const DESCRIPTIONS = {
     "is undone only if the job fails, and once for both runs if their undos' payloads are equal",
   "resubmitted": "submits its jobs again, unless they have a key or an id",
   "submitted":
-    "has submitted jobs, which stay. Outside of steps it creates only new ones: none that " +
-    "differs from a left-over old one only in its payload, unless with submitChanged",
-  "submitted-changed":
-    "has submitted jobs, which stay. It creates new ones, and those with another payload",
+    "has submitted jobs, which stay. A call without a key and with another payload, even by a " +
+    "random id, creates another job",
   "checkpoint": "loses its checkpoint, so its code outside of steps runs from the beginning",
   "outcome": "has a parent or a flow, which may have gone on with its old outcome",
   "kept-item": "keeps the result of an item that has completed",
@@ -58,7 +56,7 @@ export interface CountedEffect extends Effect {
 }
 
 export function effectsOf(id: string, history: CutHistory): Effect[] {
-  const { job, lines, undos, cut, renewed, repairs, wish } = history;
+  const { job, lines, undos, cut, renewed, repairs } = history;
   const { spec, finishedAtMs } = job;
   const effects: Effect[] = [];
   const add = (effect: Effect["effect"], { name }: { readonly name: string }) =>
@@ -85,7 +83,7 @@ export function effectsOf(id: string, history: CutHistory): Effect[] {
   for (const undo of undos) if (undo.state === "ready" && isDiscarded(undo, cut)) add("undo", undo);
   if (submittedIdsOf(job).length > 0) {
     for (const step of submittersOf(cut)) add("resubmitted", step);
-    add(wish.submitsChanged ? "submitted-changed" : "submitted", spec);
+    add("submitted", spec);
   }
   if (job.checkpoint !== "null") add("checkpoint", spec);
   if (finishedAtMs !== null && (isChildId(id) || spec.flowId !== undefined)) add("outcome", spec);

@@ -313,7 +313,7 @@ function stepKeysOf(history: CutHistory): KeySuffix[] {
 }
 
 /** (job.R3) */
-function fromStepOf({ job, cut, wish, earlierJobs: jobs }: CutHistory): FromStep {
+function fromStepOf({ job, cut, earlierJobs: jobs }: CutHistory): FromStep {
   const { resubmitting = [], awaited = [], children = [] } = job.waits?.fromStep ?? {};
   const submitted = submittedIdsOf(job);
   const run = nextRunOf(job);
@@ -330,7 +330,7 @@ function fromStepOf({ job, cut, wish, earlierJobs: jobs }: CutHistory): FromStep
         ...cut.targets.flatMap(({ kind, id }) => kind === "step" ? [] : id),
       ]),
     ]),
-    earlier: { jobs, submitsChanged: wish.submitsChanged },
+    earlier: { jobs },
     // A rerun that hasn't begun has yet to come to those of the one before.
     awaited: job.finishedAtMs === null
       ? orAbsent(isBlockedBy(job, "waits") ? lasting.map(waitId) : awaited)

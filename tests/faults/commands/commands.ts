@@ -67,7 +67,6 @@ const FOR_SUBJECT: Record<string, ForJob> = {
     fromStep: "charge [key order]",
     fromTurn: 1,
     rerunId: "r",
-    submitChanged: true,
   }),
   "accept the change of": post("retry", RETRY, { acceptChange: true }),
   "keep the time of": post("retry", RETRY, { keepTime: true }),

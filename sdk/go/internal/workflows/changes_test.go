@@ -117,6 +117,6 @@ func TestRerunFromAStepKeepsEarlierStepsAndTheSignal(t *testing.T) {
 	})
 	s.signal("approval", "ann")
 	s.completes("charge, tax, pdf")
-	s.retry(orrery.RetryOptions{FromStep: "tax", FromTurn: 1, RerunID: "fix", OnlyItems: true, SubmitChanged: true})
+	s.retry(orrery.RetryOptions{FromStep: "tax", FromTurn: 1, RerunID: "fix", OnlyItems: true})
 	equal(t, string(s.completes("charge, tax, pdf, tax, pdf").Result), `"ann"`)
 }

@@ -29,7 +29,7 @@ def test_a_rerun_can_keep_other_items_and_submit_what_has_changed(
         return await ctx.submit("echo", len(effects))
 
     submitted = result_of(job := rig.start(run))
-    job.retry(from_step="tax [key a]", only_items=True, submit_changed=True)
+    job.retry(from_step="tax [key a]", only_items=True)
     assert result_of(job) != submitted
     assert effects == ["a", "b", "a"]
 

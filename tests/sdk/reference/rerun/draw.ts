@@ -92,7 +92,10 @@ export class Drawer {
       case "status":
         return { op, name };
       case "submit": {
-        const carries = random.pick(["nothing", "nothing", "value", "time"] as const);
+        // Outside of steps, a time would hold the rerun.
+        const carries = random.pick(
+          ["nothing", "nothing", "value", place.isInStep ? "time" : "value"] as const,
+        );
         return { op, name, handler: random.pick(SUBMITTED_HANDLERS), carries };
       }
       case "if":

@@ -1,7 +1,5 @@
 /**
  * Judge: a rerun ends as a fresh run of the mended code would, and repeats nothing that its dry run didn't name.
- *
- * The one exception: a call of `ctx.submit` that differs from a left-over old one only in its payload makes no job.
  * @module
  */
 import { type Act, type Fix, type FreshLetter, type FreshRun, isFixed } from "./fresh_run.ts";
@@ -12,7 +10,7 @@ export type Ending = "completes" | "stumbles" | "fails" | "waits";
 
 export interface Rerun {
   readonly fix: Fix;
-  readonly options: { readonly onlyItems?: true; readonly submitChanged?: true };
+  readonly options: { readonly onlyItems?: true };
   /** Of its dry run. */
   readonly effects: readonly {
     readonly effect: string;
@@ -41,7 +39,6 @@ export interface Round {
     status: unknown;
     error: { message: string } | null;
   };
-  readonly log: string;
 }
 
 export type Violation = readonly [kind: string, detail: string];
@@ -146,7 +143,7 @@ function* ofUndos(rounds: readonly Round[]): Generator<Violation> {
 }
 
 function* ofSubmitted(rounds: readonly Round[]): Generator<Violation> {
-  const { job, fresh, created, rerun, log } = rounds.at(-1)!;
+  const { job, fresh, created } = rounds.at(-1)!;
   const earlier = rounds.slice(0, -1);
   const keyOf = ({ id, value }: FreshLetter | Letter) => `${id} ${value}`;
   const inSteps = new Set(
@@ -174,21 +171,12 @@ function* ofSubmitted(rounds: readonly Round[]): Generator<Violation> {
         yield ["a job is submitted twice", id];
       }
     }
-    const createsChanged = rerun?.options.submitChanged;
     const outside = calls.filter(({ step }) => step === undefined).map(keyOf);
-    const pairable = old.filter(({ id, time }) => !inSteps.has(id) && !(createsChanged && time > 0))
-      .map(keyOf);
+    const pairable = old.filter(({ id }) => !inSteps.has(id)).map(keyOf);
     const added = without(outside, pairable);
-    const withheld = createsChanged ? 0 : Math.min(added.length, without(pairable, outside).length);
     const due = [...ofSteps.map(keyOf), ...added];
     for (const one of without(made, due)) yield ["a job is submitted twice", one];
-    const missing = without(due, made);
-    if (missing.length > withheld || without(missing, added).length > 0) {
-      yield ["a job is never submitted", `${missing}`];
-    } else if (missing.length < withheld) yield ["a changed payload makes a second job", `${made}`];
-    else if (withheld > 0 && !(isNamed("submitted") && log.includes("submitChanged"))) {
-      yield ["a job is withheld silently", `${missing}`];
-    }
+    for (const one of without(due, made)) yield ["a job is never submitted", one];
   }
 }
 

@@ -11,7 +11,7 @@ import {
 } from "../../../support/client.ts";
 import { eventually } from "../../../support/eventually.ts";
 import type { Answer, Question } from "../questions.ts";
-import { isMismatch, type Job, logOf } from "../real_run.ts";
+import { isMismatch, type Job } from "../real_run.ts";
 import { type Abilities, Drawer } from "./draw.ts";
 import { type Act, actOf, type Fix, FreshRun } from "./fresh_run.ts";
 import {
@@ -90,7 +90,6 @@ export class Repair implements Program {
     if (this.#isOver) return undefined;
     if (isGated && ending !== "waits") await this.#signal(stage, GATE);
     const job = await this.#settled(stage);
-    const log = (await logOf(stage.client, this.name)).join("\n");
     const fresh = new FreshRun(this.body, this.#fixes);
     return (submitted) => {
       const created = submitted.toSorted((one, other) =>
@@ -98,7 +97,7 @@ export class Repair implements Program {
       )
         .slice(this.rounds.flatMap(({ created }) => created).length)
         .map(({ name, payload }): SubmittedJob => ({ ...payload as Letter, handler: name }));
-      this.rounds.push({ ...this.#now, fresh, rerun, job, log, created });
+      this.rounds.push({ ...this.#now, fresh, rerun, job, created });
       this.violations.push(...violationsIn(this.rounds));
       // No rerun builds on an undone step.
       this.#isOver = this.violations.some(spoilsWork) || this.#now.undone.length > 0;
@@ -126,7 +125,6 @@ export class Repair implements Program {
     const fix: Fix = key !== "" && random.chance(0.5) ? { name, key } : { name };
     const options = {
       ...(key !== "" && random.chance(0.5) && { onlyItems: true } as const),
-      ...(random.chance(0.25) && { submitChanged: true } as const),
     };
     const fromStep = fix.key === undefined ? name : `${name} [key ${key}]`;
     const json = { fromStep, rerunId: `fix ${this.#fixes.push(fix)}`, ...options };

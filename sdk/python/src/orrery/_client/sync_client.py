@@ -311,7 +311,6 @@ class JobHandle(Generic[R]):
         from_turn: int | None = None,
         rerun_id: str | None = None,
         only_items: bool = False,
-        submit_changed: bool = False,
         only_failed: bool = False,
     ) -> Job:
         """Runs a finished or held job again. `from_start` discards its steps and its checkpoint.
@@ -321,11 +320,11 @@ class JobHandle(Generic[R]):
         With `keep_time`, a job that was cancelled before it was due waits for its time.
         `from_step` runs that step and all after it again, also in a waiting or completed job.
         `from_turn` picks a use of a repeated name. A job takes each `rerun_id` only once.
-        `only_items` keeps the steps of other keys. `submit_changed` submits a job again if its
-        payload has changed. `only_failed` runs only the failed items of the fan-out `from_step`.
+        `only_items` keeps the steps of other keys.
+        `only_failed` runs only the failed items of the fan-out `from_step`.
         """
         rerun = {"fromStep": from_step, "fromTurn": from_turn, "rerunId": rerun_id}
-        rerun |= {"onlyItems": only_items or None, "submitChanged": submit_changed or None}
+        rerun |= {"onlyItems": only_items or None}
         rerun |= {"onlyFailed": only_failed or None, "keepTime": keep_time}
         if payload is not ...:
             payload = payload_for(self._handler, payload)
