@@ -854,10 +854,7 @@ export interface paths {
          */
         readonly put: operations["putCalendar"];
         readonly post?: never;
-        /**
-         * Delete a calendar
-         * @description Schedules that use the calendar keep running, and its dates are no longer excluded.
-         */
+        /** Delete a calendar */
         readonly delete: operations["deleteCalendar"];
         readonly options?: never;
         readonly head?: never;
@@ -3104,7 +3101,7 @@ export interface components {
         };
         readonly RerunEffect: {
             /** @enum {string} */
-            readonly effect: "step" | "unfinished-step" | "signal" | "wait" | "renewed-wait" | "ended-child" | "cancelled-child" | "detached-child" | "retried-child" | "undo" | "resubmitted" | "submitted" | "submitted-changed" | "checkpoint" | "outcome" | "kept-item" | "retried-item" | "recreated-item" | "adopted-item" | "refused-item" | "unread-item" | "skipped-item";
+            readonly effect: "step" | "unfinished-step" | "signal" | "wait" | "renewed-wait" | "ended-child" | "cancelled-child" | "detached-child" | "retried-child" | "undo" | "resubmitted" | "submitted" | "checkpoint" | "outcome" | "kept-item" | "retried-item" | "recreated-item" | "adopted-item" | "refused-item" | "unread-item" | "skipped-item";
             /** @description Of a step or wait without its key, or of a handler. */
             readonly name: string;
             readonly count: number;
@@ -3170,8 +3167,6 @@ export interface components {
             readonly onlyItems?: boolean;
             /** @description With `fromStep` of a fan-out: only its failed, cancelled and skipped items run, and the others keep their results. */
             readonly onlyFailed?: boolean;
-            /** @description With `fromStep`: a call of `ctx.submit` whose payload has changed creates another job. */
-            readonly submitChanged?: boolean;
             /** @description With `fromStep`: only jobs that began that step before this time, which must have passed. */
             readonly stepBefore?: components["schemas"]["Instant"];
             /** @description With `stepBefore`: only jobs that ended that step at or after this time. */
@@ -3348,8 +3343,6 @@ export interface components {
             readonly onlyItems?: boolean;
             /** @description With `fromStep` of a fan-out: only its failed, cancelled and skipped items run, and the others keep their results. */
             readonly onlyFailed?: boolean;
-            /** @description With `fromStep`: a call of `ctx.submit` whose payload has changed creates another job. */
-            readonly submitChanged?: boolean;
         };
         readonly JobLog: {
             readonly lines: readonly {
@@ -4903,6 +4896,11 @@ export interface components {
             readonly fields?: {
                 readonly [key: string]: string;
             };
+            /**
+             * @description Exported jobs that have started are left out, or repeat their finished steps. Without this field, a file that has one is refused.
+             * @enum {string}
+             */
+            readonly started?: "skip" | "restart";
         };
         readonly CalendarFileRead: {
             readonly dates: readonly string[];
@@ -8314,7 +8312,7 @@ export interface operations {
                 };
                 content?: never;
             };
-            /** @description The calendar is defined in a file on the node */
+            /** @description A schedule names the calendar, or it is defined in a file on the node */
             readonly 409: {
                 headers: {
                     readonly [name: string]: unknown;
