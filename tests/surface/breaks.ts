@@ -20,6 +20,7 @@ const INTENDED: Readonly<Record<string, readonly RegExp[]>> = {
     / › (keepRequireTls|dropRemovedRetry|freshIdempotencyKeys|strictSignalKeys): is gone$/,
     /^\(cluster.json\) › (inherit|schedules › flowDeadlinesFromFire): is gone$/,
     / › defaults: was "0\.[89]"/,
+    / › strictStorage: is gone$/,
     / › handlers › strict(: was boolean| › =: was false)/,
     / › perKey › inherit › =: was false, is true$/,
     / › pauseUndeclared( › =)?: was "never"/,
