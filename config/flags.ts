@@ -80,6 +80,11 @@ export const FLAGS: readonly Flag[] = [
     field: ["store", "url"],
     about: "sqlite:PATH, redis://…, postgres://… or mongodb://…",
   }),
+  flag("accept-data-loss", null, {
+    form: "switch",
+    field: ["store", "acceptDataLoss"],
+    about: "use a store that can lose jobs, such as a Redis without persistence",
+  }),
   flag("handlers", "DIR", {
     field: ["handlers", "dir"],
     about: "folder of handler modules (default: handlers)",

@@ -146,6 +146,12 @@ const store = z.strictObject({
     unit: "groups",
     relation: "Needs Redis. Use the same value on all nodes.",
   }),
+  acceptDataLoss: field(z.boolean().default(false), {
+    description:
+      "Use a server that says it can lose accepted jobs: a Redis with neither an append-only file " +
+      "nor a replica, one that evicts keys, or a PostgreSQL with `synchronous_commit` off; see docs/stores.md.",
+    relation: "Needs Redis or PostgreSQL.",
+  }),
 }).prefault({});
 
 const shards = field(z.int().min(1).max(16_384).default(256), {

@@ -30,7 +30,7 @@ export const LOG_EVENTS: Readonly<Record<string, Readonly<Record<string, string>
     "store.unreachable": "The store can't be reached at the node's start.",
     "store.fault": "The store fails after the node's start.",
     "store.back": "The store can be reached again.",
-    "store.full": "The store [has no space left](full-store.md).",
+    "store.full": "The store [takes no new work](full-store.md): it is full, or could lose jobs.",
     "store.replaced": "The store has restarted or failed over, and may have lost writes.",
     "store.warning": "There is a warning about the store, such as that it isn't set up safely.",
     "record.unreadable": "A stored record can't be read.",

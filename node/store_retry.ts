@@ -57,13 +57,14 @@ export async function openConfiguredStore(
   },
   metrics: Metrics | undefined,
 ): Promise<Store> {
-  const { url, durability, replicas, groups } = config.store;
+  const { url, durability, replicas, groups, acceptDataLoss } = config.store;
   const store = await openStore(url, { shards: config.shards }, {
     clock: systemClock,
     warn: (message) => log("warn", message, { event: "store.warning" }),
     durability,
     replicas,
     groups,
+    acceptDataLoss,
     onlyReads,
     credentials: config.store,
   });

@@ -69,6 +69,8 @@ export const REDIS_REPLICATE_MS = REDIS_CALL_MS / 2;
 export const REDIS_REPLICA_LOOK_MS = 100;
 /** Longest pause between attempts to reach a Redis that is unreachable, ms. */
 export const REDIS_RECONNECT_MAX_MS = 500;
+/** After this long, the next renewal of a session also asks Redis whether it keeps jobs, ms. */
+export const REDIS_SETTINGS_CHECK_MS = 3_000;
 /**
  * A script may take 5 ms, because Redis serves no other client meanwhile; this limit and the following keep to that.
  * Writes of a node's commit: up to ~18 µs each, where no two share a shard.

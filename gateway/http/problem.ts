@@ -7,6 +7,7 @@
  */
 import { type Fault, LockFault } from "../../runtime/fault.ts";
 import { WRITES_PENDING_MAX } from "../../runtime/limits.ts";
+import { riskOf } from "../../runtime/store/data_loss.ts";
 import { RETRY_AFTER_S } from "../limits.ts";
 import type { FieldError } from "../schemas/validate.ts";
 
@@ -126,6 +127,10 @@ const STORE_LIMITS =
 /** What a {@link Fault} means to clients. Its message stays inside: it may name files and hosts. */
 export function faultProblem(fault: Fault): Problem {
   if (fault.op === "node.clock") return goElsewhere(fault.message);
+  const risk = riskOf(fault);
+  if (risk !== undefined) {
+    return new Problem("unavailable", `the store could lose jobs; nothing was accepted. ${risk}`);
+  }
   switch (fault.code) {
     case "timeout":
       return new Problem(

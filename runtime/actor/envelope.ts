@@ -11,8 +11,8 @@ export type MessageOutcome<Reply> =
   /** Handled, and committed where it changed anything. */
   | { readonly kind: "handled"; readonly reply: Reply | undefined; readonly snapshot: Snapshot }
   | { readonly kind: "missing" }
-  /** Nothing happened. `isFull`: it needs room, and the store has none. */
-  | { readonly kind: "busy"; readonly isFull?: true }
+  /** Nothing happened. `isFull`: it needs room, and the store has none, or refuses it for its `risk`. */
+  | { readonly kind: "busy"; readonly isFull?: true; readonly risk?: string }
   /** The shard was lost during the commit: the message may have been handled, but its effects were not performed. */
   | { readonly kind: "unknown" }
   /** `unreadable`: the actor, if its record can't be read; then nothing happened. */

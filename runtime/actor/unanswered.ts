@@ -7,8 +7,8 @@ import type { AskOutcome } from "./behaviour.ts";
 /** What became of a request that its actor did not answer. */
 export type Unanswered =
   | { readonly kind: "missing" }
-  /** Full or draining: nothing happened. `isFull`: it is the store that is full. */
-  | { readonly kind: "busy"; readonly isFull?: true }
+  /** Full or draining: nothing happened. `isFull`: it is the store that is full, or refuses for its `risk`. */
+  | { readonly kind: "busy"; readonly isFull?: true; readonly risk?: string }
   /** Its record can't be read: nothing happened. */
   | { readonly kind: "unreadable-record"; readonly actor: string }
   /** No answer in time: it may still happen. */

@@ -21,6 +21,7 @@ export interface StoreSettings extends CredentialFiles {
   readonly durability: "local" | "replicated";
   readonly replicas?: number | null;
   readonly groups: number;
+  readonly acceptDataLoss?: boolean;
 }
 
 /** A setting that the store would ignore, or that contradicts its URL. */

@@ -58,6 +58,7 @@ const UNSET: { readonly [Name in OptionalSetting]: StoreSettings[Name] } = {
   durability: "local",
   replicas: null,
   groups: 1,
+  acceptDataLoss: false,
 };
 
 /** Settings that the store at `settings.url` would ignore, or that contradict the URL. */

@@ -19,6 +19,8 @@ export interface OpenStoreOptions {
   readonly credentials?: CredentialFiles;
   /** Storage groups of a Redis. Default 1. */
   readonly groups?: number;
+  /** A server is used even if it says that it can lose jobs (data_loss.ts). */
+  readonly acceptDataLoss?: boolean;
   /** Called with problems that don't keep the store from working. */
   readonly warn?: (message: string) => void;
   /** The store exists and is only read, so its schema stays that of the version which uses it. */

@@ -36,6 +36,7 @@ import { Fault, InvariantError, unreachable } from "../fault.ts";
 import type { ActorId, ShardId } from "../ids.ts";
 import { STORE_RETRY_MAX_MS } from "../limits.ts";
 import type { Draft, DueEntry, Snapshot } from "../snapshot.ts";
+import { riskOf } from "../store/data_loss.ts";
 import type { Transition } from "../store/port.ts";
 import { type Directive, type RestartHistory, supervise } from "../supervision/policy.ts";
 import { UNKNOWN_KIND, UnreadableRecord } from "../unreadable.ts";
@@ -515,7 +516,8 @@ export class Cell<State, Message, Reply, Effect> implements HostedCell {
     if (fault.ambiguous) return this.#recover(envelope);
     if (fault.cause instanceof InvariantError) return this.#crashed(envelope, fault);
     if (fault.code === "full" && this.#transition!.needsRoom) {
-      return this.#refuse({ kind: "busy", isFull: true }); // (system.C2)
+      const risk = riskOf(fault);
+      return this.#refuse({ kind: "busy", isFull: true, ...risk && { risk } }); // (system.C2)
     }
     if (envelope.lane === "user") return this.#refuse();
     const again = () => {

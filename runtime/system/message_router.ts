@@ -16,6 +16,7 @@ import { Fault } from "../fault.ts";
 import { type ActorId, type ShardId, shardOf } from "../ids.ts";
 import { ASK_DEADLINE_MS } from "../limits.ts";
 import type { ShardOwnership } from "../shards/shard_ownership_driver.ts";
+import { newWorkRefused } from "../store/data_loss.ts";
 import type { GroupCommit } from "../store/group_commit.ts";
 import { TimeoutQueue } from "../timeout_queue.ts";
 import type { Directory } from "./directory.ts";
@@ -133,9 +134,7 @@ export class MessageRouter {
         (settled) => {
           timer.cancel();
           if (settled.kind === "busy" && settled.isFull) {
-            return reject(
-              new Fault("store.apply", "full", { message: "the store has no space left" }),
-            );
+            return reject(newWorkRefused(settled.risk));
           }
           if (settled.kind === "unknown") return resolve({ kind: "deadline" });
           if (settled.kind !== "handled") return resolve(settled);

@@ -26,6 +26,7 @@ import type { Description } from "../roster/session_notes.ts";
 import type { NextOwnerOf } from "../shards/owned_shards.ts";
 import { ShardOwnership } from "../shards/shard_ownership_driver.ts";
 import { type Draft, type DueEntry, insertedEntry, type Snapshot } from "../snapshot.ts";
+import { riskOf } from "../store/data_loss.ts";
 import { type CommitTiming, GroupCommit } from "../store/group_commit.ts";
 import type { Claimant, FindQuery, LabelsQuery, LoadOptions, Store } from "../store/port.ts";
 import { type DeadLetter, DeadLetters } from "../supervision/dead_letters.ts";
@@ -629,8 +630,9 @@ export class NodeSystem implements ActorSystem {
     const { clock, log } = this.#options;
     if (clock.monotonicMs() < this.#fullLoggedMs + FULL_LOG_EVERY_MS) return;
     this.#fullLoggedMs = clock.monotonicMs();
-    const message = "the store has no space left, so requests that store more are refused. " +
-      "Run orrery doctor to see what fills it";
+    const message = riskOf(error) ??
+      "the store has no space left, so requests that store more are refused. " +
+        "Run orrery doctor to see what fills it";
     log("warn", message, { event: "store.full", error });
   }
 

@@ -179,9 +179,6 @@ Deno.test(
       assert.deepEqual(warnings, []);
       await (await open(`${redis.url}?socketTimeout=9000&commandTimeout=9000`)).close();
       assert.match(warnings.pop() ?? "", /sets commandTimeout and socketTimeout.* 2000 ms/);
-      await redis.send("CONFIG SET appendonly no");
-      await (await open()).close();
-      assert.match(warnings[0] ?? "", /append-only/);
       await redis.send("CONFIG SET requirepass sesame");
       const wrong = redis.url.replace("//", "//:opensaysme@");
       await assert.rejects(open(wrong), (error) => {

@@ -271,7 +271,24 @@ Deno.test("setting up a store in PostgreSQL", { ignore: !HAS_POSTGRES }, async (
     assert.match(await findings(server.url, { durability: "replicated" }), /^error .*no standby/m);
     await server.set("autovacuum", "off");
     await server.set("synchronous_commit", "off");
-    assert.match(await findings(server.url), /synchronous_commit off[^]*autovacuum is off/);
+    assert.match(
+      await findings(server.url),
+      /^error .*synchronous_commit off[^]*autovacuum is off/m,
+    );
+  });
+
+  await test.step("synchronous_commit off is refused, until it is on for the role or accepted", async () => {
+    const message = /ALTER ROLE "app" SET synchronous_commit = on.*store\.acceptDataLoss/;
+    await assert.rejects(opens(server.url), { code: "mismatch", message });
+    for (const options of [{ acceptDataLoss: true }, { onlyReads: true }]) {
+      await (await openPostgres(server.url, options)).close();
+    }
+    assert.match(
+      await findings(server.url, { acceptDataLoss: true }),
+      /^note .*synchronous_commit/m,
+    );
+    await server.sql('ALTER ROLE "app" SET synchronous_commit = on');
+    await opens(server.url);
   });
 
   await test.step("the doctor names another role's old snapshot, or open write in any database", async () => {

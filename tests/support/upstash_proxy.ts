@@ -139,6 +139,9 @@ export class UpstashProxy implements AsyncDisposable {
       memory: `used_memory:0\r\nmaxmemory_policy:${
         this.evicts ? "optimistic-volatile" : "noeviction"
       }`,
+      // Not documented: the worst that a service with its own kind of persistence could say.
+      persistence: "loading:0\r\naof_enabled:0",
+      replication: "role:master\r\nconnected_slaves:0",
       stats: `total_data_size:${this.exceeded === "size" ? 2 ** 28 : 0}\r\nmax_data_size:${
         2 ** 28
       }`,

@@ -5,6 +5,9 @@
  * refuses writes, the others look again, too.
  * @module
  */
+import { Fault } from "../../fault.ts";
+import { error, type Finding, note, warning } from "../../finding.ts";
+import { withWaiver } from "../data_loss.ts";
 import { ServerWatch } from "../server_watch.ts";
 import type { OpenRequest } from "../open_request.ts";
 import { Link, type Row, type Statement } from "./link/link.ts";
@@ -62,6 +65,9 @@ export class Database {
     const { commits, sessions, searches } = database.#links;
     try {
       const { facts } = await commits.open();
+      const risks = onlyReads ? [] : [...checkDurability(facts, request)];
+      const refused = risks.find(({ level }) => level === "error");
+      if (refused) throw new Fault("store.open", "mismatch", { message: refused.message });
       await Promise.all([sessions.open(), searches.open()]);
       // A migration would wait for the locks of a lost node.
       await database.stalls?.look();
@@ -75,11 +81,11 @@ export class Database {
         () => [],
       );
       database.watch.primaryFor(Number(rows[0]?.[0] ?? 0));
-      durabilityWarnings(facts).forEach(warn);
+      for (const { message } of risks) warn(message);
       return database;
-    } catch (error) {
+    } catch (thrown) {
       await database.close();
-      throw error;
+      throw thrown;
     }
   }
 
@@ -130,13 +136,17 @@ export class Database {
   }
 }
 
-/** Settings with which a crash of the server loses jobs that were accepted. */
-export function durabilityWarnings({ fsync, synchronousCommit, role }: ServerFacts): string[] {
-  return [
-    ...fsync ? [] : ["PostgreSQL runs with fsync off, so a power failure can destroy the store"],
-    ...synchronousCommit !== "off" ? [] : [
-      "PostgreSQL has synchronous_commit off, so its crash loses the jobs of the last moments; " +
-      `run: ALTER ROLE "${role}" SET synchronous_commit = on`,
-    ],
-  ];
+/** Settings with which jobs that were accepted can be lost. A node refuses the server if one is an error. */
+export function* checkDurability(
+  { fsync, synchronousCommit, role }: ServerFacts,
+  { acceptDataLoss }: { readonly acceptDataLoss?: boolean },
+): Generator<Finding> {
+  if (!fsync) {
+    const risk = "PostgreSQL runs with fsync off, so a power failure can destroy the store";
+    yield (acceptDataLoss ? note : warning)("store", risk);
+  }
+  if (synchronousCommit !== "off") return;
+  const risk = "PostgreSQL has synchronous_commit off, so its crash loses the jobs of the last " +
+    `moments: run ALTER ROLE "${role}" SET synchronous_commit = on`;
+  yield acceptDataLoss ? note("store", risk) : error("store", withWaiver(risk));
 }

@@ -15,7 +15,7 @@ import {
 } from "../../finding.ts";
 import type { ExamineRequest } from "../open_request.ts";
 import { checkServerClock } from "../server_clock_driver.ts";
-import { durabilityWarnings } from "./database.ts";
+import { checkDurability } from "./database.ts";
 import { Link } from "./link/link.ts";
 import { Server, type ServerFacts } from "./link/server.ts";
 import { checkSchema } from "./schema.ts";
@@ -60,7 +60,7 @@ export async function* examine({ store, shards, wallMs }: ExamineRequest): Findi
   try {
     const { facts } = await link.open();
     const health = await read(HEALTH, server.address.schema) as Health;
-    for (const message of durabilityWarnings(facts)) yield warning("store", message);
+    yield* checkDurability(facts, store);
     yield* checkStandbys(facts, { ...health, isRequired: store.durability === "replicated" });
     yield* checkUpkeep(health);
     const serverMs = async () => 1_000 * Number(await read("select extract(epoch from now())"));

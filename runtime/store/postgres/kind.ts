@@ -12,7 +12,7 @@ export const POSTGRES: StoreKind = {
   shared: true,
   prefersIdRuns: true,
   backupAdvice: "pg_dump",
-  settings: ["passwordFile", "tls", "durability"],
+  settings: ["passwordFile", "tls", "durability", "acceptDataLoss"],
   *settingProblems({ url, tls }) {
     if (tls && /[?&]sslmode=(disable|allow|prefer)(&|$)/.test(url)) {
       yield { setting: "tls", message: "needs sslmode=verify-full in store.url, or no sslmode" };

@@ -6,10 +6,11 @@ import type { Redis } from "../../deps.ts";
 import type { ExamineRequest } from "../open_request.ts";
 import { parseRedisUrl } from "./link/address.ts";
 import { RedisCalls } from "./link/calls.ts";
-import { clientFor, connectAll } from "./link/connection.ts";
+import { clientFor, connectAll, type RedisClient } from "./link/connection.ts";
 import { liftedLimitsWarning } from "./link/time_limits.ts";
 import { credentialOptions } from "./link/credentials.ts";
 import { faultOf } from "./link/faults.ts";
+import { located, risksOf } from "./link/loss_watch.ts";
 import { checkScripts, checkServer, hasStore, primariesOf } from "./link/store_check.ts";
 import {
   error,
@@ -22,6 +23,7 @@ import {
   reasonOf,
   warning,
 } from "../../finding.ts";
+import { withWaiver } from "../data_loss.ts";
 import type { StoreSettings } from "../kind.ts";
 import { checkServerClock } from "../server_clock_driver.ts";
 
@@ -43,6 +45,7 @@ export async function* examine({ store, shards, wallMs }: ExamineRequest): Findi
     for (const server of primariesOf(client)) {
       const info = await server.info();
       servers.add(described(info, store));
+      yield* checkRisks(server, client, store);
       yield* checkSettings(server, info, store);
       yield* checkServerClock({ title: "Redis", serverMs: () => timeOf(server), wallMs });
     }
@@ -72,19 +75,29 @@ function described(info: string, { durability }: StoreSettings): string {
   return `${server} with ${replicas} replica${replicas === 1 ? "" : "s"}${risk}`;
 }
 
+async function* checkRisks(
+  server: Redis,
+  client: RedisClient,
+  { acceptDataLoss }: StoreSettings,
+): Findings {
+  for (const { text, isGrave } of await risksOf(server, client, { remembers: false })) {
+    if (acceptDataLoss) yield note("store", located(text, server, client));
+    else if (isGrave) yield error("store", located(withWaiver(text), server, client));
+    else yield warning("store", located(text, server, client));
+  }
+}
+
 async function* checkSettings(
   server: Redis,
   info: string,
   { durability, replicas }: StoreSettings,
 ): Findings {
   const number = (name: string) => Number(new RegExp(`^${name}:(\\d+)`, "m").exec(info)?.[1]);
-  const warnings: string[] = [];
   try {
-    await checkServer(server, (message) => warnings.push(message));
+    await checkServer(server);
   } catch (thrown) {
     yield error("store", reasonOf(thrown));
   }
-  for (const message of warnings) yield warning("store", message);
   // Upstash keeps its data on disk, and reports their size and its limit under other names.
   const [used, most, limit] = number("max_data_size") > 0
     ? [number("total_data_size"), number("max_data_size"), "the database's size limit"]

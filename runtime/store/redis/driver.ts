@@ -36,8 +36,10 @@ import {
   checkLoad,
   insertsOf,
   limitedCounts,
+  needsRoom,
 } from "../batch.ts";
 import { decodeCursor, encodeCursor } from "../cursor.ts";
+import { newWorkRefused } from "../data_loss.ts";
 import type {
   AcquireOutcome,
   Claimant,
@@ -79,7 +81,8 @@ import { pageOf, serialBehind, summed } from "./found_parts.ts";
 import { KeyedReader } from "./keyed_reader.ts";
 import { LaneReader } from "./lane_reader.ts";
 import { SentinelWatch } from "./link/sentinel_watch.ts";
-import { checkParameters, checkStore } from "./link/store_check.ts";
+import { LossWatch } from "./link/loss_watch.ts";
+import { checkParameters, checkServers } from "./link/store_check.ts";
 import { StorageGroup } from "./storage_group.ts";
 import {
   allOf,
@@ -100,7 +103,11 @@ export interface RedisOptions extends StoreParameters {
   readonly replicas?: number | null;
   /** Storage groups that the shards are spread over, for a Redis Cluster; 1 (default) to `REDIS_GROUPS_MAX`. */
   readonly groups?: number;
-  /** Called with problems that don't keep the store from working, such as persistence that is off. */
+  /** Servers that can lose jobs are used all the same. */
+  readonly acceptDataLoss?: boolean;
+  /** It is only read, so nothing can be lost by using it. */
+  readonly onlyReads?: boolean;
+  /** Called with problems that don't keep the store from working. */
   readonly warn: (message: string) => void;
 }
 
@@ -122,6 +129,7 @@ export class RedisStore implements Store {
   #connections: number;
   readonly #primaries: Primaries;
   readonly #pings: PingConnection;
+  readonly #losses: LossWatch | undefined;
   #sentinels: SentinelWatch | undefined;
   readonly server: ServerWatch;
   readonly beginReads: Store["beginReads"];
@@ -131,6 +139,7 @@ export class RedisStore implements Store {
     this.#calls = calls;
     this.#primaries = new Primaries(redis);
     this.server = this.#primaries.watch;
+    this.#losses = options.onlyReads ? undefined : new LossWatch(redis, options);
     this.#pings = new PingConnection(redis, slotOf(groupPrefixes(groups)[0]!.slice(1, -1)));
     this.#connections = calls.connections;
     this.#options = options;
@@ -174,8 +183,10 @@ export class RedisStore implements Store {
     const calls = new RedisCalls(redis, committing, options.replicas);
     try {
       await connectAll(clients);
-      await checkStore(redis, { shards, groups, warn });
+      await checkServers(redis);
       const store = new RedisStore(redis, calls, options);
+      await store.#losses?.begin();
+      await checkParameters(redis, { shards, groups });
       await store.#primaries.begin();
       store.#newest = Math.max(...await store.#inAll("open", (group) => group.newest()));
       if (address.kind === "sentinel") store.#sentinels = new SentinelWatch(clients as Redis[]);
@@ -193,6 +204,8 @@ export class RedisStore implements Store {
 
   async apply(batch: readonly Write[]): Promise<readonly WriteOutcome[]> {
     checkBatch(batch, this.#spread.shards);
+    const risk = this.#losses?.refusal;
+    if (risk !== undefined && batch.some(needsRoom)) throw newWorkRefused(risk);
     if (this.#groups.length === 1 && batch.length > 0) {
       return (await this.#group(0).apply(batch.map((write) => ({ write, serial: 0 })))).outcomes;
     }
@@ -343,6 +356,7 @@ export class RedisStore implements Store {
     if (options.opening) await this.#checkParameters();
     const renewal = await this.#renewInAll(claimant, options);
     void this.#primaries.identify();
+    void this.#losses?.check();
     const forgetful = connections !== this.#connections;
     this.#connections = connections;
     return forgetful ? { ...renewal, forgetful } : renewal;

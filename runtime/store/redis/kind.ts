@@ -12,7 +12,15 @@ export const REDIS: StoreKind = {
   shared: true,
   prefersIdRuns: true,
   backupAdvice: "redis-cli --rdb",
-  settings: ["passwordFile", "sentinelPasswordFile", "tls", "durability", "replicas", "groups"],
+  settings: [
+    "passwordFile",
+    "sentinelPasswordFile",
+    "tls",
+    "durability",
+    "replicas",
+    "groups",
+    "acceptDataLoss",
+  ],
   *settingProblems({ url, tls, sentinelPasswordFile, durability, replicas }) {
     if (replicas && durability !== "replicated") {
       yield { setting: "replicas", message: 'needs store.durability "replicated"' };

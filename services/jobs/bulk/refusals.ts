@@ -3,6 +3,7 @@
  * @module
  */
 import { Fault } from "../../../runtime/fault.ts";
+import { riskOf } from "../../../runtime/store/data_loss.ts";
 import type { Unmet } from "../requests.ts";
 
 export interface RefusalGroup {
@@ -29,7 +30,9 @@ const NO_ROOM = "the store has no space left: orrery doctor says what fills it";
 /** The outcome of a command that has met a `Fault` on its way (services.BK1). Throws any other error. */
 export function unknownAfter(error: unknown): Unmet {
   if (!(error instanceof Fault)) throw error;
-  return error.code === "full" ? { kind: "busy", isFull: true } : { kind: "unknown" };
+  if (error.code !== "full") return { kind: "unknown" };
+  const risk = riskOf(error);
+  return { kind: "busy", isFull: true, ...risk && { risk } };
 }
 
 export class Refusals {
@@ -41,7 +44,7 @@ export class Refusals {
     const own = unmet.kind === "refused"
       ? unmet.why
       : unmet.kind === "busy" && unmet.isFull
-      ? NO_ROOM
+      ? unmet.risk ?? NO_ROOM
       : WITHOUT_REPLY[unmet.kind];
     const reason = unmet.kind === "refused" && unmet.general || own;
     const unanswered = unmet.kind === "busy" || unmet.kind === "unknown";

@@ -12,9 +12,6 @@ import { faultOf } from "./faults.ts";
 /** The oldest server with all that the scripts use (ZADD LT and GT). */
 const VERSION_LEAST = [6, 2] as const;
 
-/** Despite its name, it also evicts keys without an expiry. */
-const UPSTASH_POLICY = "optimistic-volatile";
-
 /** The key of the store's parameters: in no group, because the groups' prefixes depend on them. */
 const PARAMETERS_KEY = "{o0}birth";
 
@@ -27,18 +24,10 @@ const LAYOUT = 3;
 /** The stored parameters; layout 1 didn't store its number. */
 type StoredParameters = Readonly<Record<"layout" | "shards" | "groups", number>>;
 
-/** Checks the servers and the store's parameters; rejects with a `Fault` that says what to do. */
-export async function checkStore(
-  redis: RedisClient,
-  { shards, groups, warn }: {
-    readonly shards: number;
-    readonly groups: number;
-    readonly warn: (message: string) => void;
-  },
-): Promise<void> {
-  for (const server of primariesOf(redis)) await checkServer(server, warn);
+/** Checks that the servers can run the store; rejects with a `Fault` that says what to do. */
+export async function checkServers(redis: RedisClient): Promise<void> {
+  for (const server of primariesOf(redis)) await checkServer(server);
   await checkScripts(redis);
-  await checkParameters(redis, { shards, groups });
 }
 
 /** Rejects if the user may not run the store's scripts, or the server can't. */
@@ -79,7 +68,7 @@ export function primariesOf(redis: RedisClient): Redis[] {
 }
 
 /** Rejects with a `Fault` if the server is unfit for jobs. */
-export async function checkServer(redis: Redis, warn: (message: string) => void): Promise<void> {
+export async function checkServer(redis: Redis): Promise<void> {
   await checkDatabase(redis);
   const server = await redis.info("server");
   const version = /redis_version:(\d+)\.(\d+)/.exec(server);
@@ -94,17 +83,6 @@ export async function checkServer(redis: Redis, warn: (message: string) => void)
       message:
         "READONLY: this Redis is a replica; use the address of its primary, or of its Sentinels",
     });
-  }
-  if (/aof_enabled:0/.test(await redis.info("persistence"))) {
-    warn("Redis has no append-only file, so jobs are lost if it restarts; set appendonly yes");
-  }
-  const policy = /maxmemory_policy:(\S+)/.exec(await redis.info("memory"))?.[1];
-  // `volatile-…` only evicts keys with an expiry, which this store never sets.
-  if (policy !== undefined && policy !== "noeviction" && !policy.startsWith("volatile-")) {
-    const remedy = policy === UPSTASH_POLICY
-      ? "turn off Eviction in the Upstash console"
-      : "set maxmemory-policy noeviction";
-    throw refusal(`Redis may evict jobs (maxmemory-policy ${policy}): ${remedy}`);
   }
 }
 

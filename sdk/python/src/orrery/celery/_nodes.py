@@ -27,8 +27,8 @@ ONLY_TASKS = "format=celery"
 """The filter `where` that leaves out the other jobs of a queue."""
 
 _OTHER_SCHEME = re.compile(r"(?!https?:)\w+://", re.IGNORECASE)
-_FULL_STORE = "the store has no space left"
-"""Only this text tells it from a short outage, which is worth waiting for."""
+_NO_NEW_WORK = re.compile("the store (has no space left|could lose jobs)")
+"""Only these texts tell a store that needs its operator from a short outage, which is worth waiting for."""
 _TASK_PATIENCE_SECONDS = 300
 """How long a running task waits for a node. Giving up loses its retry or the rest of its chain."""
 
@@ -141,7 +141,7 @@ class ControlNodes(Nodes):
                 refusal = error.__cause__
                 if not isinstance(refusal, RefusedError):
                     raise
-                if refusal.status != 429 and _FULL_STORE not in str(refusal):
+                if refusal.status != 429 and not _NO_NEW_WORK.search(str(refusal)):
                     logger.warning("Celery's remote control waits for a node: %s", refusal)
                     raise
                 is_rate = str(refusal.problem.get("type")).endswith("rate-limited")
