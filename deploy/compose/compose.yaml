@@ -37,6 +37,7 @@ services:
   node3: { <<: *node, hostname: node3, ports: ["127.0.0.1:8082:8080"] }
   redis:
     image: docker.io/library/redis:8.10
+    # Without the append-only file, Redis would lose jobs, and the nodes would refuse it.
     command: [redis-server, --appendonly, "yes"]
     volumes: ["redis:/data"]
     restart: unless-stopped
