@@ -3,6 +3,7 @@
  * @module
  */
 import { z } from "../deps.ts";
+import { formatEndpoint, isLoopback } from "./endpoint.ts";
 import { clientTls } from "./security/tls.ts";
 import { namespace } from "./teams/namespace.ts";
 import { endpoint, field, name, secretOf, secretVariable } from "./values.ts";
@@ -39,9 +40,10 @@ const connectionFields = z.strictObject({
   accessKeyId: text("SQS: the access key. Without it, AWS's default credentials are used."),
   secretAccessKeyFile: text("File with the secret of the access key."),
   secretAccessKeyEnv: variable(),
-  tls: field(clientTls().nullable().default(null), {
+  tls: field(clientTls().nullable().optional(), {
     description: "Connect with TLS: `{}`, or with these certificates; null: without. " +
       "SQS uses TLS unless `endpoint` begins with `http://`.",
+    relation: "Required, even if null, with a password for another machine.",
   }),
 });
 
@@ -72,7 +74,15 @@ function* problemsOf(given: ConnectionFields): Generator<readonly [FieldName, st
   if (given.type === "kafka" && has("username") !== has("mechanism")) {
     yield ["mechanism", "set both username and mechanism, or neither"];
   }
-  if (given.tls !== null && /^http:/i.test(given.endpoint ?? "")) {
+  const remote = given.hosts?.find(({ host }) => !isLoopback(host));
+  if (has("username") && !has("tls") && remote !== undefined) {
+    yield [
+      "tls",
+      `the node would sign in at ${formatEndpoint(remote)} without TLS: set tls to {}, or to ` +
+      "null if the network is trusted",
+    ];
+  }
+  if (given.tls && /^http:/i.test(given.endpoint ?? "")) {
     yield ["tls", "has no effect with an endpoint that begins with http://"];
   }
 }
@@ -92,7 +102,7 @@ const connection = connectionFields.superRefine((given, context) => {
   user: given.username ?? given.accessKeyId ?? null,
   secret: secretOf(given.passwordFile, given.passwordEnv) ??
     secretOf(given.secretAccessKeyFile, given.secretAccessKeyEnv),
-  tls: given.tls,
+  tls: given.tls ?? null,
 }));
 
 export const connections = field(z.record(name(), connection).default({}), {

@@ -16,10 +16,10 @@ Deno.test("a connection is refused with fields that are missing, or would have n
     [{ ...KAFKA, hosts: undefined }, "hosts"],
     [{ ...KAFKA, namespaces: undefined }, "namespaces"],
     [{ ...KAFKA, vhost: "/" }, "vhost"],
-    [{ ...KAFKA, username: "u", passwordFile: "p" }, "mechanism"],
-    [{ ...AMQP, username: "u" }, "passwordFile"],
+    [{ ...KAFKA, username: "u", passwordFile: "p", tls: {} }, "mechanism"],
+    [{ ...AMQP, username: "u", tls: {} }, "passwordFile"],
     [{ ...AMQP, passwordEnv: "ORRERY_P" }, "username"],
-    [{ ...AMQP, username: "u", passwordEnv: "HOME" }, "passwordEnv"],
+    [{ ...AMQP, username: "u", passwordEnv: "HOME", tls: {} }, "passwordEnv"],
     [{ ...SQS, region: undefined }, "region"],
     [{ ...SQS, accessKeyId: "id" }, "secretAccessKeyFile"],
     [{ ...SQS, endpoint: "http://sqs.internal", tls: {} }, "tls"],
@@ -56,4 +56,19 @@ Deno.test("the configuration in docs/brokers.md is valid", () => {
     .filter((one) => "connections" in one);
   assert.equal(examples.length, 3);
   for (const example of examples) assert.deepEqual(problemsOf(example), []);
+});
+
+Deno.test("a broker on another machine gets a password only with tls, or with tls: null", () => {
+  const login = { username: "u", passwordFile: "p" };
+  const kafka = { ...KAFKA, ...login };
+  const mechanisms = ["PLAIN", "SCRAM-SHA-512"].map((mechanism) => ({ ...kafka, mechanism }));
+  for (const main of [...mechanisms, { ...AMQP, ...login }]) {
+    const problems = (more: object) => problemsOf({ connections: { main: { ...main, ...more } } });
+    assert.deepEqual(problems({ hosts: ["localhost:1", "far:1"] }), ["connections.main.tls"]);
+    for (const said of [{ tls: {} }, { tls: null }, { hosts: ["localhost:1", "[::1]:1"] }]) {
+      assert.deepEqual(problems(said), []);
+    }
+  }
+  const sqs = { ...SQS, accessKeyId: "id", secretAccessKeyFile: "s", endpoint: "http://sqs.lan" };
+  assert.deepEqual(problemsOf({ connections: { KAFKA, AMQP, sqs } }), []);
 });

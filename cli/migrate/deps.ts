@@ -2,13 +2,19 @@
  * The clients of other schedulers' stores; each is loaded when its store is read.
  * @module
  */
+import type { Socket } from "node:net";
 import type { ConnectionOptions } from "node:tls";
 
 export type { Redis } from "ioredis";
 
 /** What is used of a connection to PostgreSQL; the package has no types. */
 export interface Postgres {
-  readonly connection: { ssl: boolean | ConnectionOptions };
+  readonly host: string;
+  readonly connection: {
+    ssl: boolean | ConnectionOptions;
+    readonly stream: Socket;
+    on(event: "authenticationCleartextPassword", listener: () => void): unknown;
+  };
   connect(): Promise<unknown>;
   query<Row>(text: string, values?: readonly unknown[]): Promise<{ readonly rows: Row[] }>;
   escapeIdentifier(name: string): string;

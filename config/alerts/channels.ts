@@ -44,7 +44,7 @@ const request = z.discriminatedUnion("type", [
     to: z.array(mailbox).min(1).max(20),
     passwordFile: file,
     passwordEnv: env,
-    requireTls: z.boolean().default(false),
+    requireTls: z.boolean().optional(),
   }),
   z.strictObject({ type: z.literal("webhook"), ...shared, secretFile: file, secretEnv: env }),
   z.strictObject({
@@ -129,8 +129,8 @@ function channelOf(asked: ChannelRequest) {
       return { type: asked.type, ...base, routingKey };
     }
     case "email": {
-      const { from, to, requireTls } = asked;
       const password = secretOf(asked.passwordFile, asked.passwordEnv);
+      const { from, to, requireTls = password !== null } = asked;
       return { type: asked.type, ...base, from, to, requireTls, password };
     }
     case "webhook":

@@ -123,6 +123,10 @@ export async function editChannel({ channels, rules }, channel, tested) {
      */
     async submit({ name, withRule, withTest, withoutSecret, ...body }) {
       if (!channel) assertFree(name, withRule ? [...channels, ...rules] : channels);
+      // A box that was left empty doesn't allow a new password to go without TLS.
+      if (channel?.requireTls === false && !body.requireTls) {
+        Reflect.deleteProperty(body, "requireTls");
+      }
       const { warnings = [] } = await call("PUT", `/alerts/channels/${part(name)}`, {
         body: { ...body, ...(withoutSecret && { secret: null }) },
       });

@@ -42,7 +42,9 @@ export const channelSchema = z.strictObject({
     }),
   from: mailbox.optional(),
   to: z.array(mailbox).min(1).max(20).optional(),
-  requireTls: z.boolean().optional(),
+  requireTls: z.boolean().optional().meta({
+    description: "Send no mail without TLS. The default is true if there is a password.",
+  }),
 }).meta({ id: "AlertChannelRequest" });
 
 /** A channel, without its secrets. */
@@ -98,7 +100,11 @@ export function channelToStore(
       return refused(field, "is required");
     }
   }
-  return { ok: true, value: { ...kept, ...asked, name, url, secret } };
+  // Doing without TLS was chosen for one server, and not for a password that came later.
+  const isSameRisk = kept?.url === url && (kept.secret !== null || secret === null);
+  const { requireTls: _, ...withoutTls } = kept ?? {};
+  const lasting = kept?.requireTls === false && !isSameRisk ? withoutTls : kept;
+  return { ok: true, value: { ...lasting, ...asked, name, url, secret } };
 }
 
 function mailServerProblem(text: string): string | null {

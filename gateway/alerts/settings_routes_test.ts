@@ -120,3 +120,16 @@ Deno.test("a change of a mail channel keeps what it leaves out, and warns of a b
   assert.match(String(bare["warnings"]), /password is sent unencrypted .* requireTls/);
   assert.equal((await put({ type: "slack", url: "https://chat.example" }))["to"], undefined);
 });
+
+Deno.test("a mail password needs TLS, unless requireTls was turned off for it and its server", async () => {
+  const { ask } = setup();
+  const put = async (body: object) =>
+    (await ask("PUT /alerts/channels/mail", { body: { type: "email", ...body } })).json.requireTls;
+  const [url, secret] = ["smtp://orrery@mail.example", "hidden"];
+  assert.equal(await put({ url, from: "a@b", to: ["c@d"] }), false);
+  assert.equal(await put({ requireTls: false }), false);
+  assert.equal(await put({ secret }), true);
+  assert.equal(await put({ requireTls: false }), false);
+  assert.equal(await put({ url, secret: "rotated" }), false);
+  assert.equal(await put({ url: "smtp://orrery@other.example", secret }), true);
+});

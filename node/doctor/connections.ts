@@ -3,10 +3,9 @@
  * messages.
  * @module
  */
-import { formatEndpoint, isLoopback } from "../../config/endpoint.ts";
 import type { Config } from "../../config/schema.ts";
 import { deadline } from "../../runtime/async.ts";
-import { error, type Findings, ok, warning } from "../../runtime/finding.ts";
+import { error, type Findings, ok } from "../../runtime/finding.ts";
 import { systemClock } from "../../runtime/system/system_clock.ts";
 import { Broker } from "../../services/brokers/broker.ts";
 import { CLOSE_MS_MAX, CONFIRM_MS_MAX } from "../../services/brokers/limits.ts";
@@ -19,11 +18,6 @@ export async function* checkConnections({ connections, sources }: Config): Findi
     const problemOf = (work: Promise<void>) =>
       deadline(work, CONFIRM_MS_MAX, { clock: systemClock })
         .then(() => null, (thrown) => broker.describe(thrown));
-    const remote = settings.hosts.find(({ host }) => !isLoopback(host));
-    if (remote !== undefined && settings.tls === null && settings.secret !== null) {
-      const host = formatEndpoint(remote);
-      yield warning(`${subject}.tls`, `the node signs in at ${host} without TLS: set tls`);
-    }
     const problem = await problemOf(connectOnce(broker));
     if (problem !== null) {
       yield error(subject, problem);

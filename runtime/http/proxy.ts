@@ -4,6 +4,7 @@
  * Invariant: builtin.EP1. A proxy's user and password appear only in its `authorization`, never in a message.
  * @module
  */
+import { isLoopback } from "../transport/address.ts";
 import { isInBlock } from "./addresses.ts";
 
 /** The section `egress` of the configuration. */
@@ -45,11 +46,13 @@ export function proxyOf(protocol: string, env: Variables): ProxyServer | null {
   if (variable === undefined) return null;
   const text = env[variable]!.trim();
   try {
-    const { protocol, host, username, password, pathname, search, hash } = new URL(
+    const { protocol, host, hostname, username, password, pathname, search, hash } = new URL(
       text.includes("://") ? text : `http://${text}`,
     );
+    // A password goes to another machine without TLS only if the variable says `http://`.
+    const isClear = text.includes("://") || password === "" || isLoopback(hostname);
     // With an unencoded / ? or # in the password, a part of it would be read as the port.
-    if (/^https?:$/.test(protocol) && pathname + search + hash === "/") {
+    if (isClear && /^https?:$/.test(protocol) && pathname + search + hash === "/") {
       const pair = `${decodeURIComponent(username)}:${decodeURIComponent(password)}`;
       const basic = btoa(String.fromCharCode(...new TextEncoder().encode(pair)));
       const authorization = pair === ":" ? null : `Basic ${basic}`;

@@ -24,6 +24,14 @@ Deno.test("proxyOf() refuses a wrong URL without quoting it (builtin.EP1)", () =
   }
 });
 
+Deno.test("proxyOf() assumes no http:// for a password to another machine", () => {
+  const read = (HTTPS_PROXY: string) => proxyOf("https:", { HTTPS_PROXY })?.url.protocol;
+  assert.throws(() => read("u:4711@proxy:3128"), /HTTPS_PROXY must be an http:\/\/ or https:/);
+  for (const url of ["http://u:4711@proxy", "u:4711@localhost:3128", "proxy:3128"]) {
+    assert.equal(read(url), "http:");
+  }
+});
+
 Deno.test("bypassesProxy() reads NO_PROXY's domains, addresses, blocks and ports", () => {
   const NO_PROXY = "Example.com, .corp.test *.lan,api.test:8443,10.0.0.0/8,::1,[fd00::2]:80,,x/y";
   const bypasses = (url: string) => bypassesProxy(new URL(url), { NO_PROXY });

@@ -22,3 +22,18 @@ Deno.test("a setting that the store would ignore is refused, naming the stores t
   ]);
   assert.deepEqual([...settingProblems({ ...settings, url: "redis://host:1" })], []);
 });
+
+Deno.test("MongoDB on another machine gets a plain password only if the URL says whether with TLS", () => {
+  const problemsOf = (url: string) => [...settingProblems({ url })].map(({ message }) => message);
+  const plain = "mongodb://me:secret@localhost,db:27017/jobs?authMechanism=PLAIN";
+  assert.match(problemsOf(plain).join(), /tls=true.*tls=false/);
+  for (
+    const url of [
+      `${plain}&tls=true`,
+      `${plain}&ssl=false`,
+      plain.replace("db:27017", "[::1]:27017"),
+      plain.replace("mongodb:", "mongodb+srv:"),
+      plain.replace("PLAIN", "SCRAM-SHA-256"),
+    ]
+  ) assert.deepEqual(problemsOf(url), [], url);
+});

@@ -164,6 +164,7 @@ Deno.test("a node notifies its channels, each in its own format", async (test) =
       passwordFile: "password",
       from: "Orrery <alerts@example.com>",
       to: ["ops@example.com", "boss@example.com"],
+      requireTls: false,
       allowPrivate,
     },
     closed: { type: "webhook", url: at("closed") },
@@ -186,8 +187,8 @@ Deno.test("a node notifies its channels, each in its own format", async (test) =
   await test.step("the log and doctor warn of mail passwords that may go out without TLS", async () => {
     const url = `smtp://me@127.0.0.1:${smtp.port}`;
     const mail = { type: "email", url, secret: "hunter2", from: "a@b", to: ["c@d"] };
-    await ask(client, "PUT /alerts/channels/safe", { ...mail, requireTls: true });
-    await ask(client, "PUT /alerts/channels/stored", mail);
+    await ask(client, "PUT /alerts/channels/safe", mail);
+    await ask(client, "PUT /alerts/channels/stored", { ...mail, requireTls: false });
     await node.end();
     const warned = node.lines.filter(({ event }) => event === "alerts.unencrypted");
     assert.deepEqual(warned.map(({ channel }) => channel), ["mail", "stored"]);

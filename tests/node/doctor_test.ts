@@ -7,6 +7,7 @@ import { isInstalled } from "../../tools/programs.ts";
 import { Authority } from "../support/authority.ts";
 import { Nginx } from "../support/nginx.ts";
 import { RedisProcess } from "../support/redis_process.ts";
+import { SmtpServer } from "../support/smtp_server.ts";
 import { LONG } from "../support/test_length.ts";
 import { Workspace } from "../support/workspace.ts";
 
@@ -91,23 +92,31 @@ Deno.test("doctor names what is wrong with files, keys and the machine", {
   await assert.rejects(Deno.stat(`${dir}/none`));
 });
 
-Deno.test("doctor warns of a mail password that may be sent without TLS", async () => {
-  const mail = { type: "email", from: "a@b", to: ["c@d"], passwordEnv: "ORRERY_P" };
-  const url = "smtp://me@127.0.0.1";
+Deno.test("doctor names the mail relays without STARTTLS, and sends them no password", async () => {
+  await using smtp = SmtpServer.start();
+  const heard: string[] = [];
+  smtp.answer = (line) => void heard.push(line);
+  const url = `smtp://me@127.0.0.1:${smtp.port}`;
+  const mail = { type: "email", from: "a@b", to: ["c@d"], allowPrivate: true };
+  const login = { ...mail, passwordEnv: "ORRERY_P" };
   const channels = {
-    plain: { ...mail, url },
-    hidden: { ...mail, urlEnv: "ORRERY_U" },
-    required: { ...mail, url, requireTls: true },
-    implicit: { ...mail, url: "smtps://me@127.0.0.1" },
-    anonymous: { ...mail, url, passwordEnv: undefined },
+    plain: { ...login, url },
+    hidden: { ...login, urlEnv: "ORRERY_U" },
+    said: { ...login, url, requireTls: false },
+    away: { ...login, url: `smtp://me@127.0.0.1:${freePort()}` },
+    implicit: { ...login, url: "smtps://me@127.0.0.1" },
+    anonymous: { ...mail, url },
   };
   const said = await complaints({ alerts: { channels } }, {
     env: { ORRERY_P: "p", ORRERY_U: url },
   });
-  assert.deepEqual(said.match(/(?<=^warning alerts\.channels\.)\w+(?=.*requireTls)/gm), [
-    "plain",
-    "hidden",
+  assert.deepEqual(said.match(/^\w+ alerts\.channels\.\w+(?=.*STARTTLS)/gm), [
+    "warning alerts.channels.said",
+    "error alerts.channels.plain",
+    "error alerts.channels.hidden",
+    "note alerts.channels.away",
   ]);
+  assert.doesNotMatch(heard.join(), /AUTH|MAIL/);
 });
 
 Deno.test("doctor names what is wrong with Redis, and writes nothing", {

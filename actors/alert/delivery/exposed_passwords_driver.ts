@@ -6,8 +6,8 @@ import { Secrets, type SecretStore } from "../../../runtime/secrets/secrets_driv
 import type { AlertChannel } from "../channel.ts";
 
 export const EXPOSED_PASSWORD =
-  "the mail password is sent unencrypted if the server offers no STARTTLS: " +
-  "set the channel's requireTls to true, or use smtps://";
+  "the mail password is sent unencrypted if the server offers no STARTTLS, because " +
+  "the channel's requireTls is false";
 
 /** Their names. A channel whose address can't be read sends nothing. */
 export async function channelsExposingPasswords(

@@ -21,6 +21,9 @@ const GREETING_MS_MAX = 60_000;
 /** How long it may be silent afterwards, ms: within an attempt. */
 export const SILENCE_MS_MAX = 600_000;
 
+export const NO_STARTTLS = "the mail server offers no STARTTLS, so it gets no mail and no " +
+  "password: use its port for TLS, or set the channel's requireTls to false if the network is trusted";
+
 /** What a mail is sent with. */
 export interface SmtpRules {
   /** `smtp://user@host:port` or `smtps://…`; a password in it is not looked at. */
@@ -87,6 +90,28 @@ export async function sendMail(
   }
 }
 
+/**
+ * Tells whether the server agrees to STARTTLS, without logging in. Rejects if it doesn't answer within `patienceMs`, or
+ * TLS fails.
+ */
+export async function offersStartTls(
+  rules: Pick<SmtpRules, "url" | "ca" | "allows">,
+  patienceMs: number,
+): Promise<boolean> {
+  const url = new URL(rules.url);
+  url.username = "";
+  const transport = await open({ ...rules, url, password: null, requireTls: true }, patienceMs);
+  try {
+    await transport.verify();
+    return true;
+  } catch (error) {
+    if (lacksStartTls(error as SmtpError)) return false;
+    throw failureOf(error as SmtpError);
+  } finally {
+    transport.close();
+  }
+}
+
 /** Stored channels may have `"ops@example.com"` or `<ops@example.com> Ops`, which the mailer refuses. */
 function standardMailbox(text: string): string {
   return text.trim().replace(/^"([^"]+@[^"]+)"$/, "$1").replace(/^(<[^<>]+>)\s*(.+)$/, "$2 $1");
@@ -104,7 +129,10 @@ interface SmtpError extends Error {
   readonly rejectedErrors?: readonly SmtpError[] | undefined;
 }
 
-async function open({ url, password, requireTls, ca, allows }: SmtpRules) {
+async function open(
+  { url, password, requireTls, ca, allows }: Omit<SmtpRules, "to" | "signal">,
+  patienceMs?: number,
+) {
   const host = url.hostname.replace(/^\[|\]$/g, "");
   const address = await approved(host, allows);
   const { createTransport } = await import("./deps.ts");
@@ -125,9 +153,9 @@ async function open({ url, password, requireTls, ca, allows }: SmtpRules) {
       checkServerIdentity: serverCheck(),
     },
     ...(user !== "" && { auth: { user, pass: password ?? "" } }),
-    connectionTimeout: GREETING_MS_MAX,
-    greetingTimeout: GREETING_MS_MAX,
-    socketTimeout: SILENCE_MS_MAX,
+    connectionTimeout: patienceMs ?? GREETING_MS_MAX,
+    greetingTimeout: patienceMs ?? GREETING_MS_MAX,
+    socketTimeout: patienceMs ?? SILENCE_MS_MAX,
     disableFileAccess: true,
     disableUrlAccess: true,
   });
@@ -140,10 +168,20 @@ function refusedBy(error: SmtpError): RefusedRecipient {
 
 function failureOf(error: SmtpError): DeliveryError {
   const { message, code } = error;
+  if (lacksStartTls(error)) {
+    return new DeliveryError(`${NO_STARTTLS} (it said: ${error.response})`, {
+      retryable: !isFinal(error),
+    });
+  }
   const what = code === "EAUTH" ? "the mail server refused the login: " : "";
   return new DeliveryError(what + withCertificateAdvice(message, CA_SETTING), {
     retryable: !isFinal(error),
   });
+}
+
+/** The server has refused the command, or knows only HELO. */
+function lacksStartTls({ command, response, message }: SmtpError): boolean {
+  return Boolean(response) && (command === "STARTTLS" || message.includes("required STARTTLS"));
 }
 
 /** 5yz: the same would be refused again, and a login that fails too often locks the account. So would an invalid address. */

@@ -17,12 +17,13 @@ export interface StoredChannel {
   /** Of mail. */
   readonly from?: string | undefined;
   readonly to?: readonly string[] | undefined;
+  /** Absent: if it has a password. */
   readonly requireTls?: boolean | undefined;
 }
 
 /** The channel as deliveries take it (alert.AS2). */
 export function channelOfStored(stored: StoredChannel, allowPrivate: boolean): AlertChannel {
-  const { type, from = "", to = [], requireTls = false } = stored;
+  const { type, from = "", to = [], requireTls = stored.secret !== null } = stored;
   const base = { url: { kind: "plain", url: stored.url }, allowPrivate } as const;
   const given = { kind: "given", text: stored.secret ?? "" } as const;
   const secret = stored.secret === null ? null : given;

@@ -9,6 +9,7 @@
  */
 import { withCertificateAdvice } from "../../../runtime/certificate_advice.ts";
 import { serverCheck } from "../../../runtime/server_check_driver.ts";
+import { PLAIN_PASSWORD, refusePlainPassword } from "../../../runtime/plain_password.ts";
 import { type Postgres, postgresClient } from "../deps.ts";
 import { type Entry, SourceUnreachable, type StoreOptions } from "../entry.ts";
 import { ranked } from "../fields.ts";
@@ -43,6 +44,9 @@ export async function* pgBossEntries(url: URL, options: StoreOptions): AsyncGene
   if (connection.ssl) {
     connection.ssl.checkServerIdentity = serverCheck(connection.ssl.checkServerIdentity);
   }
+  let isRefused = false;
+  const hasMode = ["sslmode", "ssl"].some((name) => url.searchParams.has(name));
+  if (!connection.ssl && !hasMode) refusePlainPassword(connection, db.host, () => isRefused = true);
   let isConnected = false;
   db.on("error", () => isConnected = false);
   try {
@@ -53,6 +57,7 @@ export async function* pgBossEntries(url: URL, options: StoreOptions): AsyncGene
     yield* entriesOf(db, options);
   } catch (error) {
     const { message, code = "", severity } = error as Error & { code?: string; severity?: string };
+    if (isRefused) throw new Error(`PostgreSQL at ${url.host}: ${PLAIN_PASSWORD}`);
     if (message.startsWith("SASL")) {
       throw new Error(
         `PostgreSQL at ${url.host} asks for a password: give it in the URL or as PGPASSWORD`,

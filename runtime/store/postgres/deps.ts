@@ -23,6 +23,7 @@ export interface PgClient {
     /** The socket, which TLS replaces with its own. */
     readonly stream: Socket;
     on(event: "authenticationSASL", listener: (offer: { mechanisms: string[] }) => void): unknown;
+    on(event: "authenticationCleartextPassword", listener: () => void): unknown;
   };
   connect(): Promise<unknown>;
   query(

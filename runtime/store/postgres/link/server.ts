@@ -5,6 +5,7 @@
 import type { ConnectionOptions, TLSSocket } from "node:tls";
 import { certificateAdvice } from "../../../certificate_advice.ts";
 import { encodingProblem } from "../../../certificate_encoding.ts";
+import { PLAIN_PASSWORD, refusePlainPassword } from "../../../plain_password.ts";
 import { Fault, type FaultCode } from "../../../fault.ts";
 import type { CredentialFiles } from "../../kind.ts";
 import { Client, type PgClient } from "../deps.ts";
@@ -157,6 +158,11 @@ export class Server {
       givenUp.reject(silence(connectMs));
       reset();
     };
+    if (ssl === false && this.address.sslMode === undefined) {
+      refusePlainPassword(client.connection, host.host, () => {
+        givenUp.reject(new Fault("store.open", "mismatch", { message: PLAIN_PASSWORD }));
+      });
+    }
     const timer = setTimeout(giveUp, connectMs);
     signal.addEventListener("abort", giveUp);
     client.on("error", givenUp.reject);
