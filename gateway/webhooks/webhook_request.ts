@@ -5,6 +5,7 @@
 import { JOB_STATES } from "../../actors/job/state.ts";
 import type { WebhookTerms } from "../../actors/webhook/messages.ts";
 import { z } from "../../deps.ts";
+import { isLoopback } from "../../runtime/http/addresses.ts";
 import { isAddress, isPublicAddress } from "../../runtime/http/addresses.ts";
 import { instant, jobStateName, userDefinedName, whole } from "../schemas/fields.ts";
 import type { FieldError } from "../schemas/validate.ts";
@@ -141,10 +142,6 @@ export function privateAddressWarnings(
       `url: ${host} is a private address, so nothing is delivered until webhooks.allowPrivate is set on all nodes`
     );
   return allowPrivate || warnings.length === 0 ? {} : { warnings };
-}
-
-function isLoopback(host: string): boolean {
-  return host === "localhost" || host === "[::1]" || /^127\.\d+\.\d+\.\d+$/.test(host);
 }
 
 function isSecret(text: string): boolean {

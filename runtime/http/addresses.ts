@@ -82,3 +82,8 @@ function parse(text: string): Address | null {
   const exact = text === `::${last}` && last.includes(".") ? `::0:${last}` : text;
   return ipaddr.isValid(exact) ? ipaddr.parse(exact) : null;
 }
+
+/** Tells whether a host, as a URL has it, is this machine. */
+export function isLoopback(hostname: string): boolean {
+  return hostname === "localhost" || hostname === "[::1]" || /^127(\.\d+){3}$/.test(hostname);
+}

@@ -4,8 +4,7 @@
  * Invariant: builtin.EP1. A proxy's user and password appear only in its `authorization`, never in a message.
  * @module
  */
-import { isLoopback } from "../transport/address.ts";
-import { isInBlock } from "./addresses.ts";
+import { isInBlock, isLoopback } from "./addresses.ts";
 
 /** The section `egress` of the configuration. */
 export interface EgressSettings {
