@@ -5,8 +5,7 @@
 import { JOB_STATES } from "../../actors/job/state.ts";
 import type { WebhookTerms } from "../../actors/webhook/messages.ts";
 import { z } from "../../deps.ts";
-import { isLoopback } from "../../runtime/http/addresses.ts";
-import { isAddress, isPublicAddress } from "../../runtime/http/addresses.ts";
+import { isAddress, isLoopback, isPublicAddress } from "../../runtime/http/addresses.ts";
 import { instant, jobStateName, userDefinedName, whole } from "../schemas/fields.ts";
 import type { FieldError } from "../schemas/validate.ts";
 

@@ -21,6 +21,9 @@ const INTENDED: Readonly<Record<string, readonly RegExp[]>> = {
     /^\(cluster.json\) › (inherit|schedules › flowDeadlinesFromFire): is gone$/,
     / › defaults: was "0\.[89]"/,
     / › strictStorage: is gone$/,
+    // Without these fields, a password needs TLS.
+    / › (channels › \* › requireTls|connections › \* › tls) › =: is gone$/,
+    / › connections › \* › tls: was , is nothing \| null \| object$/,
     / › handlers › strict(: was boolean| › =: was false)/,
     / › perKey › inherit › =: was false, is true$/,
     / › pauseUndeclared( › =)?: was "never"/,

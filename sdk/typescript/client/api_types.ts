@@ -4475,6 +4475,7 @@ export interface components {
             readonly secret?: string | null;
             readonly from?: string;
             readonly to?: readonly string[];
+            /** @description Send no mail without TLS. The default is true if there is a password. */
             readonly requireTls?: boolean;
         };
         readonly AlertPage: {
