@@ -1,5 +1,7 @@
 /** Nodes and commands refuse a Redis that would lose jobs, at their start and later, but outlast a replica. */
 import assert from "node:assert/strict";
+import { main as copyStore } from "../../node/copy/main.ts";
+import { main as prepareStore } from "../../node/prepare_store.ts";
 import type { StoreSettings } from "../../runtime/store/kind.ts";
 import { examineStore, openStore } from "../../runtime/store/open_driver.ts";
 import type { OpenStoreOptions } from "../../runtime/store/open_request.ts";
@@ -116,6 +118,25 @@ Deno.test("a Redis that starts from the snapshot of a replicated one has no repl
   await primary.restart();
   await assert.rejects(open(primary.url), { message: FORGETS });
 });
+
+Deno.test(
+  "prepare-store and copy-store don't write to a stock Redis, but its data can be copied away",
+  {
+    ignore,
+  },
+  async () => {
+    await using redis = await RedisProcess.start(NO_FILE);
+    await using workspace = await Workspace.create();
+    const config = ["--config", workspace.path("cluster.json")];
+    const [source, target] = ["a.db", "b.db"].map((name) => `sqlite:${workspace.path(name)}`);
+    assert.equal(await prepareStore([...config, "--store", source!]), 0);
+    assert.equal(await copyStore([...config, "--store", source!, "--to", redis.url]), 1);
+    assert.equal(await prepareStore([...config, "--store", redis.url]), 1);
+    assert.equal(await redis.send("DBSIZE"), ":0");
+    assert.equal(await prepareStore([...config, "--store", redis.url, "--accept-data-loss"]), 0);
+    assert.equal(await copyStore([...config, "--store", redis.url, "--to", target!]), 0);
+  },
+);
 
 Deno.test("every primary of a Redis Cluster counts, and is named", { ignore }, async () => {
   await using cluster = await RedisCluster.start(2);
