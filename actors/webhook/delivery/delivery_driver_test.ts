@@ -18,8 +18,10 @@ const MINUTE_MS = 60_000;
 function setup() {
   const receiver = { refuses: /^bad/, requests: 0, taken: [] as string[] };
   const server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, async (request) => {
+    if (request.method === "GET") return new Response("welcome");
     const [{ subject, data }] = [await request.json()].flat();
     receiver.requests++;
+    if (subject.startsWith("moved")) return Response.redirect(request.url, 301);
     if (receiver.refuses.test(subject)) return new Response("no such order", { status: 422 });
     receiver.taken.push(`${subject} ${data.version}`);
     return new Response(null);
@@ -94,6 +96,14 @@ Deno.test("a refused event holds up only its own job, and pauses nothing (webhoo
   await pass(6 * MINUTE_MS);
   assert.deepEqual(receiver.taken, ["bad0 1", "bad0 2"]);
   assert.partialDeepStrictEqual(hook.state, { dueAtMs: null, lastError: null, lost: 0 });
+});
+
+Deno.test("a redirect delivers nothing, so its event is kept (webhook.WD2)", async () => {
+  await using scene = setup();
+  scene.news("moved", 1);
+  await scene.pass(0);
+  assert.match(scene.hook.state.lastError?.message ?? "", /answered 301/);
+  assert.notEqual(scene.hook.state.dueAtMs, null);
 });
 
 Deno.test("more refused jobs than there are requests at once hold up no others", async () => {

@@ -49,3 +49,14 @@ Deno.test("a busy worker stays within its slots, and starts nothing that it gave
   assert.deepEqual(started.filter((token) => takenBack.includes(token)), []);
   assert.deepEqual(open, [], "every attempt has ended, or was given back");
 });
+
+Deno.test("a worker behind a redirect doesn't start, and names the new address", async () => {
+  const headers = { location: "/moved?token=secret" };
+  await using proxy = Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen() {} },
+    () => new Response(null, { status: 301, headers }),
+  );
+  const handlers = [defineJob({ name: "work", run() {} })];
+  const worker = createWorker({ url: `http://127.0.0.1:${proxy.addr.port}`, handlers });
+  await assert.rejects(worker.start(), /redirects to \/moved: /);
+});
