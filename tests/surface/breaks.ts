@@ -13,8 +13,10 @@ const INTENDED: Readonly<Record<string, readonly RegExp[]>> = {
     / › needsVersion: /,
     /^(DELETE \/job\/\{id\}\/signal\/\{name\}|POST \/queues\/(pause|resume)) › 409: is gone$/,
     /^(PUT \/queue\/\{name\}|POST \/queue\/\{name\}\/reset) › 409: is gone$/,
+    / › (submitChanged: is gone$|effect: was "submitted-changed")/,
   ],
-  graph: [/^BulkError › needsVersion: is gone$/],
+  graph: [/^BulkError › needsVersion: is gone$/, / › \(submitChanged\): is gone$/],
+  commands: [/ › \(--submit-changed\): is gone$/],
   start: [/^deno task test:(all-releases|released): is gone$/],
   configuration: [
     / › (keepRequireTls|dropRemovedRetry|freshIdempotencyKeys|strictSignalKeys): is gone$/,
@@ -31,6 +33,7 @@ const INTENDED: Readonly<Record<string, readonly RegExp[]>> = {
   imports: [
     / › needsVersion: /,
     / › defaults: was "0\.[89]"/,
+    / › (submits?Changed: is gone$|effect: was "submitted-changed")/,
     // The inner types of a node, which had the removed settings and the state of older nodes.
     /^node.ts › .* › config › (guessesProgress|inherit): is gone$/,
     /^node.ts › .* › (hasOlderNodes|lacksMaxFailures|isStrictByDefault|keyedWaits): is gone$/,
@@ -39,7 +42,9 @@ const INTENDED: Readonly<Record<string, readonly RegExp[]>> = {
     /^log › (config\.deferred|declaration\.(deadline-ignored|key-not-required)): is gone$/,
     /^log › (job\.key-(blocked|unordered)|job\.signals-unread › worker|worker\.defaults): is gone$/,
   ],
+  go: [/^RetryOptions › SubmitChanged: is gone$/],
   python: [
+    / › retry › \(submit_changed\): is gone$/,
     /^\w*(Task|Handler) › strict: is gone$/,
     / › \((exit_when_refused|reserve_step_keywords|on_commit)\): is gone$/,
     / › \((fresh_idempotency_keys|inherit_concurrency_key|inherit_retry|strict_signal_keys)\): is gone$/,
