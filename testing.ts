@@ -25,7 +25,7 @@ import { TestFiles } from "./node/test_node/test_files.ts";
 import { TimeKeeper } from "./node/test_node/time_keeper.ts";
 import { makeWorld } from "./node/test_node/test_node.ts";
 import type { Unchecked } from "./sdk/typescript/client/handler_types.ts";
-import { STRICT_RULE } from "./runtime/defaults.ts";
+import { LATE_RESULTS_RULE, STRICT_RULE } from "./runtime/defaults.ts";
 import { parseInstant } from "./runtime/instant.ts";
 
 /** The exports of a handler file. */
@@ -42,7 +42,7 @@ export interface TestNodeOptions {
   readonly defaults?: "0.10";
   /** Has no effect: every handler is strict. */
   readonly strict?: boolean;
-  /** Drops half an answer, as in a worker. */
+  /** Has no effect: late results that may be incomplete are always dropped. */
   readonly dropLateResults?: boolean;
   /** The time at which the test begins. Default: 2030-01-01T00:00:00Z. */
   readonly now?: Date | string;
@@ -99,8 +99,11 @@ export function createTestNode<
   Use extends unknown = "call",
 >(options: GivenOptions<Use> = {}): TestNode<Handlers> {
   const { handlers = [], defaults, config = {}, now = START, patienceMs = PATIENCE_MS } = options;
-  const { dropLateResults, strict = true } = options;
+  const { dropLateResults = true, strict = true } = options;
   if (strict !== true) throw new TypeError(`createTestNode: \`strict\` ${STRICT_RULE}`);
+  if (dropLateResults !== true) {
+    throw new TypeError(`createTestNode: \`dropLateResults\` ${LATE_RESULTS_RULE}`);
+  }
   const startMs = momentOf(now);
   const files = new TestFiles(handlers);
   const middleware = checkedMiddleware(options.middleware, "createTestNode");
@@ -110,8 +113,6 @@ export function createTestNode<
     config: {
       ...config,
       ...(defaults !== undefined && { defaults }),
-      ...(dropLateResults !== undefined &&
-        { handlers: { ...config["handlers"] as object | undefined, dropLateResults } }),
     },
     startMs,
     isDefaultStart: options.now === undefined,

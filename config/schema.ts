@@ -22,7 +22,13 @@ import { nodeTls, storeCredentials } from "./security/tls.ts";
 import { namespaces } from "./teams/namespaces.ts";
 import { secrets } from "./teams/secrets.ts";
 import { duration, endpoint, field, name, peer, rate, storeUrl, traceUrl } from "./values.ts";
-import { DEFAULTS, defaultsRule, NO_TIMEOUT, STRICT_RULE } from "../runtime/defaults.ts";
+import {
+  DEFAULTS,
+  defaultsRule,
+  LATE_RESULTS_RULE,
+  NO_TIMEOUT,
+  STRICT_RULE,
+} from "../runtime/defaults.ts";
 
 const DAY_MS = 86_400_000;
 const YEAR_MS = 365 * DAY_MS;
@@ -201,9 +207,8 @@ const handlers = z.strictObject({
     description:
       "Each stored step restarts `handlers.timeout`, so that it ends only attempts that hang.",
   }),
-  dropLateResults: field(z.boolean().optional(), {
-    description:
-      "Drops what a step that has emitted returns after it was told to stop. If it isn't set, that result is stored with a warning.",
+  dropLateResults: field(z.literal(true, LATE_RESULTS_RULE).optional(), {
+    description: "Has no effect, because late results that may be incomplete are always dropped.",
   }),
 }).prefault({}).transform(({ timeout, ...rest }) => ({
   ...rest,

@@ -29,8 +29,6 @@ export interface HandlerInfo {
   readonly timeoutMs: number | null;
   /** That is the node's default timeout, which each result of a step begins anew. */
   readonly stepsRestartTimeout?: true;
-  /** As in `HandlerDefaults`. */
-  readonly dropLateResults?: boolean | undefined;
   /** From the signal to an attempt's end, whatever its code does, ms; absent: the default. */
   readonly graceMs?: number;
   /** The file it came from, relative to the handlers folder; null for built-in ones. */

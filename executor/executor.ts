@@ -286,7 +286,6 @@ class NodeExecutor implements Executor {
         graceMs,
         timeoutMs: order.timeoutMs ?? timeoutMs,
         stepsRestartTimeout: order.timeoutMs === null && info?.stepsRestartTimeout,
-        dropLateResults: info?.dropLateResults,
       });
     } else if (handler) sandboxed.push({ order: ruled, handler });
     else this.#reports.ended(order.key, { kind: "unknown-handler" });

@@ -316,6 +316,8 @@ export interface StepOptions<Result = unknown, Key = OpenKey> {
   readonly retry?: HandlerRetry | undefined;
   /** The handler that undoes the step if the job fails for good or is cancelled. Its payload is the step's result. */
   readonly undo?: string | UndoOptions<Result> | undefined;
+  /** Stores what the step returns or saves after it was told to stop, even if it can have heard that. Default: false. */
+  readonly keepLateResult?: boolean | undefined;
 }
 
 /** The job that undoes a step. */
@@ -513,8 +515,11 @@ export interface HandlerContext extends Submit {
    * gets the same answer in every replay.
    */
   patched(id: string): boolean;
-  /** Stores `value` (JSON, at most 64 Ki characters) for later attempts; resolves once it is durable. */
-  checkpoint(value: unknown): Promise<void>;
+  /**
+   * Stores `value` (JSON, at most 64 Ki characters) for later attempts; resolves once it is durable. It throws after a
+   * stop that the code can have heard of, since the work before it may be incomplete, unless it has `keepLate`.
+   */
+  checkpoint(value: unknown, options?: { readonly keepLate?: boolean | undefined }): Promise<void>;
   /** Reports the attempt's progress, 0 to 100. Only the latest value counts. Never fails. */
   progress(percent: number): Promise<void>;
   /** Sets the job's `status`: JSON of up to 1,024 characters. A replay doesn't set it back. Never fails. */

@@ -65,8 +65,6 @@ export interface InlineCode extends Pick<ContextParts, "sha256" | "retry" | "unw
   readonly timeoutMs: number | null;
   /** Each result of a step begins that timeout anew. */
   readonly stepsRestartTimeout?: boolean | undefined;
-  /** As in `HandlerDefaults`. */
-  readonly dropLateResults?: boolean | undefined;
   /** Between its signal and its end; absent: {@link GRACE_MS}. */
   readonly graceMs?: number | undefined;
   readonly bigint?: BigIntChoice;
@@ -211,7 +209,7 @@ export class InlineRunner {
   /** The handler's `ctx`; after the attempt's end its calls have no effect. */
   #contextOf(
     attempt: InlineAttempt,
-    { bigint, unwind, retry, sha256, stepsRestartTimeout, dropLateResults }: InlineCode,
+    { bigint, unwind, retry, sha256, stepsRestartTimeout }: InlineCode,
   ): HandlerContext {
     const { key, fence, scheduledForMs, checkpoint, steps, parents, trace } = attempt.order;
     const { jobId, attempt: number } = key;
@@ -226,7 +224,6 @@ export class InlineRunner {
       maxAttempts: attempt.order.maxAttempts,
       timeoutMs: attempt.timeoutMs,
       stepsRestartTimeout,
-      dropLateResults,
       graceMs: attempt.graceMs,
       fence,
       scheduledForMs,

@@ -21,6 +21,11 @@ export function defaultsRule(given: unknown): string {
 export const STRICT_RULE =
   "must be true, or be left out, because every handler is strict (see docs/upgrades.md)";
 
+/** The same for `dropLateResults`. */
+export const LATE_RESULTS_RULE =
+  "must be true, or be left out. Give a step whose late result must stay the option " +
+  "keepLateResult (see docs/upgrades.md)";
+
 /** The `timeout` of a handler that declines the default one. */
 export const NO_TIMEOUT = "none";
 
@@ -32,6 +37,4 @@ export interface HandlerDefaults {
   readonly timeoutMs: number | null;
   /** Each stored result of a step begins that timeout anew. */
   readonly stepsRestartTimeout: boolean;
-  /** Drops what a step that has emitted returns after it was told to stop. Absent: it is stored, with a warning. */
-  readonly dropLateResults?: boolean | undefined;
 }

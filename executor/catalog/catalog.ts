@@ -234,8 +234,6 @@ function handlerOf(
       ...(rules.defaults?.stepsRestartTimeout && description.hasDefaultTimeout &&
         { stepsRestartTimeout: true }),
       file,
-      ...(rules.defaults?.dropLateResults !== undefined &&
-        { dropLateResults: rules.defaults.dropLateResults }),
       ...(graceMs === null ? {} : { graceMs }),
       ...(retry === null ? {} : { retry }),
       ...(queue === undefined ? {} : { queue }),

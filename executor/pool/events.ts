@@ -117,8 +117,6 @@ export function wireOrderOf(
     timeoutMs: order.timeoutMs ?? handler.info.timeoutMs,
     ...(order.timeoutMs === null && handler.info.stepsRestartTimeout &&
       { stepsRestartTimeout: true }),
-    ...(handler.info.dropLateResults !== undefined &&
-      { dropLateResults: handler.info.dropLateResults }),
     graceMs: handler.info.graceMs ?? GRACE_MS,
     scheduledForMs: order.scheduledForMs,
     fence: order.fence,

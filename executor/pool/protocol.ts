@@ -66,7 +66,6 @@ export interface WireOrder {
   readonly payload: string;
   readonly timeoutMs: number | null;
   readonly stepsRestartTimeout?: true;
-  readonly dropLateResults?: boolean | undefined;
   /** From its signal until its end, whatever it does. */
   readonly graceMs: number;
   readonly scheduledForMs: number;

@@ -109,7 +109,6 @@ export class Attempt implements StepHost, CheckpointHost {
       bigint,
       retry: parts.retry,
       unwind: parts.unwind,
-      dropLateResults: facts.dropLateResults,
       nextTurn,
       host: this,
       log: this.log,
@@ -384,7 +383,7 @@ export class Attempt implements StepHost, CheckpointHost {
       bigint,
       ask: sink.wait,
       hold: this.hold,
-      judgeSaving: (step) => this.steps.judgeSaving(step, "saves a cursor"),
+      late: this.steps.late,
     });
     return this.#currentSteps.of(scope);
   }

@@ -34,6 +34,7 @@ interface PlainContext extends Omit<HandlerContext, "signal" | "lastCheckpoint">
  * its whole attempt alive; one of a prototype would be missing in `{ ...ctx }`.
  */
 function signal(this: PlainContext): AbortSignal {
+  this[ATTEMPT].steps.late.noteSignalRead();
   return this[ATTEMPT].signal;
 }
 
@@ -81,14 +82,15 @@ export function createContext(facts: AttemptFacts, parts: ContextParts): Handler
     callEach: (handler, items, options) =>
       attempt.waits.callEach(handlerName(handler), items, forNode(options)) as never,
     continueAsNew: (payload) => attempt.continueAsNew(payload) as never,
-    async checkpoint(value) {
+    async checkpoint(value, options) {
       const text = encodeJson(value, {
         charsMax: CHECKPOINT_CHARS_MAX,
         what: "the checkpoint",
         digits: bigint === true,
         lost: lostIfRepeated(attempt.isRepeated),
       });
-      await steps.unwinding.unlessOver("ctx.checkpoint", attempt.checkpoints.write(text));
+      const written = attempt.checkpoints.write(text, { keepLate: options?.keepLate === true });
+      await steps.unwinding.unlessOver("ctx.checkpoint", written);
     },
     progress(percent: unknown) {
       const valid = percentOf(percent);
@@ -128,7 +130,7 @@ export function createContext(facts: AttemptFacts, parts: ContextParts): Handler
 /** To be told when the handler that has this `ctx` has returned or thrown. */
 export function attemptOf(
   ctx: HandlerContext,
-): Pick<Attempt, "replay" | "returned" | "threw" | "continues" | "close"> {
+): Pick<Attempt, "replay" | "returned" | "threw" | "continues" | "close" | "signal"> {
   return (ctx as HandlerContext & PlainContext)[ATTEMPT];
 }
 

@@ -112,7 +112,9 @@ export class MiddlewareChain {
 
   #next(at: number, ctx: HandlerContext, payload: unknown): Promise<unknown> {
     return new Promise((resolve, reject) => {
-      ctx.signal.throwIfAborted();
+      // A look at `ctx.signal` would count as the handler's (handler.LR1).
+      const { signal } = attemptOf(ctx);
+      signal.throwIfAborted();
       if (this.#isOver) throw new Error("the attempt is over");
       const open: Open = {
         resolve: (result) => this.#open.delete(open) && resolve(result),
@@ -121,7 +123,7 @@ export class MiddlewareChain {
       this.#open.add(open);
       this.#enter(at, ctx, payload).then(
         (result) => {
-          if (ctx.signal.aborted) return open.reject(ctx.signal.reason);
+          if (signal.aborted) return open.reject(signal.reason);
           if (!attemptOf(ctx).continues) return open.resolve(result);
           this.#continuation ??= { value: result };
           open.resolve(undefined);

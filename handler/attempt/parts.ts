@@ -30,8 +30,6 @@ export interface AttemptFacts {
   readonly timeoutMs?: number | null;
   /** Each result of a step begins that timeout anew. */
   readonly stepsRestartTimeout?: boolean | undefined;
-  /** As in `HandlerDefaults`. */
-  readonly dropLateResults?: boolean | undefined;
   /** Absent: the default. */
   readonly graceMs?: number | undefined;
   readonly fence: number;

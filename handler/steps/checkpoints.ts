@@ -70,7 +70,7 @@ export class Checkpoints {
     return (this.#parsed ??= { value: parseOwnJson(this.#text, bigint) }).value;
   }
 
-  async write(text: string): Promise<void> {
+  async write(text: string, { keepLate }: { readonly keepLate: boolean }): Promise<void> {
     const { host, sink } = this.#parts;
     const { scope, deliveries } = host.steps;
     this.#isUsed = true;
@@ -80,11 +80,11 @@ export class Checkpoints {
         host.hold(skippedSubmission("checkpoint"));
       }
       if (scope.failure !== undefined) throw scope.failure;
-      host.steps.judgeSaving(scope, "saves a checkpoint");
     } else if (host.isHeld) {
       // The handler may have caught the error of the step that it would pass.
       return await never();
     }
+    if (!keepLate) host.steps.late.judgeSaving(scope, "saves a checkpoint");
     if (!this.#isFinal) await deliveries.request(() => sink.checkpoint(text, this.#marks()));
     this.#text = text;
     this.#parsed = undefined;

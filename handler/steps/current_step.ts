@@ -14,6 +14,7 @@ import { encodeJson } from "../attempt/json.ts";
 import { JSON, Map } from "../attempt/primordials.ts";
 import type { CurrentStep } from "../define.ts";
 import { type ReplayMismatchError, skippedSubmission } from "../replay/mismatches.ts";
+import type { LateResults } from "./late_results.ts";
 import { StepRefusedError } from "./options.ts";
 import type { StepScope } from "./scope.ts";
 
@@ -26,8 +27,7 @@ export interface CurrentStepParts {
   readonly bigint: BigIntChoice;
   readonly ask: (request: WaitRequest) => Promise<WaitAnswer>;
   readonly hold: (error: ReplayMismatchError) => void;
-  /** Throws if the step was told to stop, and may no longer save a cursor. */
-  readonly judgeSaving: (scope: StepScope) => void;
+  readonly late: Pick<LateResults, "noteSignalRead" | "judgeSaving">;
 }
 
 export class CurrentSteps {
@@ -41,7 +41,7 @@ export class CurrentSteps {
   }
 
   of(scope: StepScope): CurrentStep {
-    const { idempotencyKey, stepKeys, signal, sha256, bigint } = this.#parts;
+    const { idempotencyKey, stepKeys, signal, sha256, bigint, late } = this.#parts;
     const read = () => {
       if (scope.failure !== undefined) throw scope.failure;
       scope.resumes = true;
@@ -56,7 +56,10 @@ export class CurrentSteps {
       get cursor() {
         return read();
       },
-      signal: scope.signal(signal()),
+      get signal() {
+        late.noteSignalRead(scope);
+        return scope.signal(signal());
+      },
       saveCursor: (value) => this.#save(scope, value),
     };
   }
@@ -82,7 +85,7 @@ export class CurrentSteps {
     }
     const bounds = { charsMax: CURSOR_CHARS_MAX.each, what, digits: bigint === true };
     const value = encodeJson(cursor, bounds);
-    this.#parts.judgeSaving(scope);
+    this.#parts.late.judgeSaving(scope, "saves a cursor");
     const { refusal } = await ask({ kind: "cursor", name, turn, value });
     if (refusal) throw new StepRefusedError(`${what} was refused: ${refusal.message}`);
     this.#cursors.set(useOf(scope), value);

@@ -13,7 +13,7 @@ function keyOf({ job = "order-1", name = "charge", turn = 1, tries = 1 } = {}): 
     bigint: undefined,
     ask: () => assert.fail("the node was asked"),
     hold: (error) => assert.fail(error),
-    judgeSaving: () => {},
+    late: { noteSignalRead() {}, judgeSaving() {} },
   });
   return steps.of(
     new StepScope({ owner: {}, outer: undefined, name, turn, tries, order: { after: "" } }),

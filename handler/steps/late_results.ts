@@ -1,68 +1,86 @@
 /**
- * LateResults: whether the result of a step that returns after its signal has aborted is stored, and what the log says.
+ * LateResults: decides about what a handler's code returns or saves after it was told to stop.
  *
- * Intuition: the libraries for models end a stream without an error at an abort, so such a result may be half an
- * answer. But it may also be that of a payment, which must not be repeated, or the text that a stop button keeps.
- * Chunks are only a hint, because a payment may emit its progress, so an option decides.
+ * Intuition: a loop may end at an abort without an error, and so do the streams of the libraries for models. Nothing
+ * tells what they return from a whole result. But code that can't have heard of the stop has run to its end, and may
+ * be a payment, which must not be repeated.
  *
- * Invariant: handler.LR1. With `dropLateResults`, a late result isn't stored if its step, or a step inside it, has
- * emitted. Neither are the cursors, checkpoints and submissions of such a step after its signal has aborted.
+ * Invariant: handler.LR1. No result, cursor, checkpoint or submission is stored of code that was told to stop and can
+ * have heard that, unless it asks for that.
  * @module
  */
 import { JSON } from "../attempt/primordials.ts";
 import type { StepParts } from "./parts.ts";
-import type { StepScope } from "./scope.ts";
+import { Hearing, type StepScope } from "./scope.ts";
 
-/** For a late result that is stored. There is no line if the program has asked for that. */
-export function lineOfStored(
-  { name, hasChunks }: StepScope,
-  dropLateResults: boolean | undefined,
-): string | undefined {
-  if (!hasChunks) return lateResultStored(name);
-  if (dropLateResults === false) return undefined;
-  return `${toldToStop(name, "returned")}. Its result may be half an answer, but it is stored, ` +
-    `so a retry doesn't run the step again. To drop such results, ${SET_THE_OPTION}`;
-}
+export type Deed = "saves a cursor" | "saves a checkpoint" | "submits a job";
 
-/** It promises no repetition, because the handler may catch the error, or a checkpoint may skip the step. */
-export function lineOfDropped(
-  { name, inner }: StepScope,
-  { hasUndo }: { hasUndo: boolean },
-): string {
-  return `${toldToStop(name, "returned")}. Its result may be half an answer, so dropLateResults ` +
-    "drops it, and this try of the step fails" +
-    (inner.length > 0 ? ", but the steps inside it that are stored stay" : "") +
-    (hasUndo ? ". If the step returns again, only its latest result is undone" : "");
-}
+/** Those of one attempt. In its methods, a `scope` of undefined is the handler's code outside of steps. */
+export class LateResults {
+  readonly #parts: Pick<StepParts, "signal" | "lost">;
+  readonly #handler = new Hearing();
 
-/** Comes before the step does that. Throws the reason for the stop if that is refused (handler.LR1). */
-export function judgeSaving(
-  scope: StepScope,
-  deed: "saves a cursor" | "saves a checkpoint" | "submits a job",
-  { signal, lost, dropLateResults }: Pick<StepParts, "signal" | "lost" | "dropLateResults">,
-): void {
-  const emitter = scope.withOuter.find((one) => one.hasChunks);
-  const abort = emitter?.abortOf(signal());
-  if (emitter === undefined || abort === undefined || dropLateResults === false) return;
-  if (!emitter.hasSavedLate) {
-    const fate = dropLateResults
-      ? "so dropLateResults refuses it"
-      : `but it is accepted. To refuse it, ${SET_THE_OPTION}`;
-    lost(`${toldToStop(emitter.name, deed)}. That may be half an answer, ${fate}`);
+  constructor(parts: Pick<StepParts, "signal" | "lost">) {
+    this.#parts = parts;
   }
-  emitter.hasSavedLate = true;
-  if (dropLateResults) throw abort.reason;
+
+  /** The signal of this step is read, or the attempt's. If the step has ended, any code may have it. */
+  noteSignalRead(scope?: StepScope): void {
+    (scope?.isOpen ? scope.hearing : this.#handler).hasSignal = true;
+  }
+
+  /** The code of `scope` gets an error from a step. */
+  noteStepError(scope: StepScope | undefined): void {
+    if (this.#abortOf(scope) !== undefined) (scope?.hearing ?? this.#handler).hasLostStep = true;
+  }
+
+  /** The aborted signal that may have cut this code short. Undefined: its work counts. */
+  cutShortBy(scope: StepScope | undefined): AbortSignal | undefined {
+    const abort = scope?.keepsLateResult ? undefined : this.#abortOf(scope);
+    return abort !== undefined && this.#canHear(scope) ? abort : undefined;
+  }
+
+  /** Comes before the code does that. Throws the reason for the stop if that is refused (handler.LR1). */
+  judgeSaving(scope: StepScope | undefined, deed: Deed): void {
+    const abort = this.cutShortBy(scope);
+    if (abort === undefined) return;
+    const hearing = scope?.hearing ?? this.#handler;
+    if (!hearing.wasRefused) {
+      const [who, cure] = scope === undefined
+        ? ["the handler", "pass { keepLate: true } to ctx.checkpoint"]
+        : [`the step ${JSON.stringify(scope.name)}`, KEEP];
+      this.#parts.lost(
+        `${who} ${deed} after it was told to stop. The work before that may be incomplete, so it ` +
+          `is refused. To accept it, ${cure}`,
+      );
+    }
+    hearing.wasRefused = true;
+    throw abort.reason;
+  }
+
+  /** The line promises no repetition, because the handler may catch the error, or a checkpoint may skip the step. */
+  logDropped({ name, inner }: StepScope, { isUndoReplaced }: { isUndoReplaced: boolean }): void {
+    this.#parts.lost(
+      `the step ${JSON.stringify(name)} returned after it was told to stop. Its result may be ` +
+        "incomplete, so it is dropped, and this try of the step fails" +
+        (inner.length > 0 ? ", but the steps inside it that are stored stay" : "") +
+        (isUndoReplaced ? ". If the step returns again, only its latest result is undone" : "") +
+        `. To store such a result, ${KEEP}`,
+    );
+  }
+
+  #abortOf(scope: StepScope | undefined): AbortSignal | undefined {
+    const attempt = this.#parts.signal();
+    if (scope !== undefined) return scope.abortOf(attempt);
+    return attempt.aborted ? attempt : undefined;
+  }
+
+  #canHear(scope: StepScope | undefined): boolean {
+    if (this.#handler.hasSignal && this.#parts.signal().aborted) return true;
+    if (scope === undefined) return this.#handler.hasLostStep;
+    return scope.hasChunks || scope.hearing.hasLostStep ||
+      scope.withOuter.some(({ hearing }) => hearing.hasSignal);
+  }
 }
 
-const SET_THE_OPTION = "set dropLateResults to true, on the worker or in the node's `handlers`. " +
-  "To do without this warning, set it to false";
-
-function toldToStop(step: string, deed: string): string {
-  return `the step ${JSON.stringify(step)} has emitted, and ${deed} after it was told to stop`;
-}
-
-function lateResultStored(step: string): string {
-  return `the step ${JSON.stringify(step)} returned after it was told to stop, and its result is ` +
-    "stored, so a retry doesn't run it again. If the result may be incomplete, use orrery retry " +
-    "with --from-step, and end the step with ctx.currentStep().signal.throwIfAborted()";
-}
+const KEEP = "give the step the option keepLateResult";

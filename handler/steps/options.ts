@@ -27,6 +27,7 @@ export interface StepRules {
   readonly timeoutMs?: number | undefined;
   readonly retry?: StepRetry | undefined;
   readonly undo?: Undo | undefined;
+  readonly keepsLateResult?: boolean | undefined;
 }
 
 export interface StepRetry {
@@ -46,12 +47,17 @@ export function rulesOf(name: string, options: StepOptions<never>): StepRules {
   if (typeof options !== "object" || options === null) {
     throw new TypeError("the options must be an object");
   }
-  const { key, timeout, retry, undo, ...others } = options;
+  const { key, timeout, retry, undo, keepLateResult, ...others } = options;
   const [unknown] = Object.keys(others);
   if (unknown !== undefined) {
     throw new TypeError(
-      `there is no option ${JSON.stringify(unknown)}, only key, timeout, retry and undo`,
+      `there is no option ${
+        JSON.stringify(unknown)
+      }, only key, timeout, retry, undo and keepLateResult`,
     );
+  }
+  if (keepLateResult !== undefined && typeof keepLateResult !== "boolean") {
+    throw new TypeError("keepLateResult must be true or false");
   }
   const marked = withMarks(retry);
   const [problem] = retryProblems(marked);
@@ -66,6 +72,7 @@ export function rulesOf(name: string, options: StepOptions<never>): StepRules {
     timeoutMs,
     retry: retry && { policy: handlerPolicy(marked!), rules: retry },
     undo: undo === undefined ? undo : undoOf(undo),
+    keepsLateResult: keepLateResult,
   };
 }
 

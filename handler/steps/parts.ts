@@ -76,8 +76,6 @@ export interface StepParts {
   /** Absent: the attempt is not traced. */
   readonly spans?: CodeSpans | undefined;
   readonly bigint?: BigIntChoice;
-  /** As in `HandlerDefaults`. */
-  readonly dropLateResults?: boolean | undefined;
   readonly unwind?: Unwind | undefined;
   /** The handler's rules. */
   readonly retry?: RetryWithClasses | undefined;

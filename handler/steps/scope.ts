@@ -25,6 +25,17 @@ interface Place {
   readonly turn: number;
   readonly tries: number;
   readonly order: CallOrder;
+  readonly keepsLateResult?: boolean | undefined;
+}
+
+/** What a step's try, or a handler's code outside of steps, can know of a stop (late_results.ts). */
+export class Hearing {
+  /** It has read its signal, and so the steps inside it may have that too. */
+  hasSignal = false;
+  /** A step inside it has failed after the stop. */
+  hasLostStep = false;
+  /** The job's log says that something it saved or submitted was refused. */
+  wasRefused = false;
 }
 
 /** A call of `ctx.submit`, and the node's answer. */
@@ -36,6 +47,8 @@ export interface SentCall {
 interface Timeout {
   readonly ms: number;
   readonly after: (ms: number, run: () => void) => () => void;
+  /** How much longer a step that keeps its late result is waited for. */
+  readonly graceMs: number;
   readonly onTimeout: () => void;
 }
 
@@ -62,10 +75,8 @@ export class StepScope {
   emitted: number | undefined;
   /** It, or a step inside it, has emitted. An inner step may have done so in an earlier attempt. */
   hasChunks = false;
-  /** Its function has returned after its signal had aborted, and the job's log gets this once the result is stored. */
-  lateWarning: string | undefined;
-  /** The job's log says that it has saved or submitted something after its signal had aborted. */
-  hasSavedLate = false;
+  readonly hearing = new Hearing();
+  readonly keepsLateResult: boolean;
   /** It has read where an earlier try stopped. */
   resumes = false;
   hasReadCheckpoint = false;
@@ -79,7 +90,8 @@ export class StepScope {
   #controller: AbortController | undefined;
   #signal: AbortSignal | undefined;
 
-  constructor({ owner, outer, name, turn, tries, order }: Place) {
+  constructor({ owner, outer, name, turn, tries, order, keepsLateResult = false }: Place) {
+    this.keepsLateResult = keepsLateResult;
     this.order = order;
     this.#owner = owner;
     this.outer = outer;
@@ -165,17 +177,26 @@ export class StepScope {
   }
 
   /** Rejects if its function, which `work` calls, is still running at the timeout. That function is left behind. */
-  within<Result>({ ms, after, onTimeout }: Timeout, work: () => Promise<Result>): Promise<Result> {
+  within<Result>(timeout: Timeout, work: () => Promise<Result>): Promise<Result> {
+    const { ms, graceMs, after, onTimeout } = timeout;
     const controller = this.#controller = new AbortController();
     return new Promise((resolve, reject) => {
-      const cancel = after(ms, () => {
+      const giveUp = (error: Error) => {
+        if (!this.isOpen) return;
+        reject(this.#failure ??= error);
+        onTimeout();
+      };
+      let cancel = after(ms, () => {
         if (!this.isOpen) return;
         const message = `the step ${JSON.stringify(this.name)} exceeded its timeout of ${ms} ms`;
-        reject(this.#failure ??= new StepTimeoutError(message));
-        onTimeout();
-        controller.abort(this.#failure);
+        const error = this.#failure ?? new StepTimeoutError(message);
+        if (this.keepsLateResult) cancel = after(graceMs, () => giveUp(error));
+        else giveUp(error);
+        controller.abort(error);
       });
-      work().then(resolve, reject).then(cancel);
+      work().then(resolve, (error) => reject(controller.signal.reason ?? error)).then(() =>
+        cancel()
+      );
     });
   }
 

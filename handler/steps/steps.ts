@@ -45,7 +45,7 @@ import {
   type StoredStep,
   type StoredTry,
 } from "./step_history.ts";
-import { judgeSaving, lineOfDropped, lineOfStored } from "./late_results.ts";
+import { LateResults } from "./late_results.ts";
 import { rulesOf, StepRefusedError, type StepRules } from "./options.ts";
 import type { StepParts } from "./parts.ts";
 import { countsTimeout, RunningSteps } from "./running.ts";
@@ -85,6 +85,7 @@ export class Steps {
   readonly #parts: StepParts;
   readonly #history: StepHistory;
   #errors: StepErrors | undefined;
+  #late: LateResults | undefined;
   #writer: StepWriter | undefined;
   #running: RunningSteps | undefined;
   /** Counts the calls of `ctx.submit` outside of steps. */
@@ -127,6 +128,10 @@ export class Steps {
 
   get errors(): StepErrors {
     return this.#errors ??= new StepErrors();
+  }
+
+  get late(): LateResults {
+    return this.#late ??= new LateResults(this.#parts);
   }
 
   get writer(): StepWriter {
@@ -212,7 +217,7 @@ export class Steps {
     const { scope } = this;
     if (scope?.failure !== undefined) return Promise.reject(scope.failure);
     try {
-      if (scope !== undefined) this.judgeSaving(scope, "submits a job");
+      if (scope !== undefined) this.late.judgeSaving(scope, "submits a job");
     } catch (reason) {
       return Promise.reject(reason);
     }
@@ -297,7 +302,10 @@ export class Steps {
   }
 
   #checked(asked: Omit<StepCall, "uses">, options?: StepOptions<never>): Promise<unknown> {
-    if (asked.outer?.failure !== undefined) return Promise.reject(asked.outer.failure);
+    if (asked.outer?.failure !== undefined) {
+      this.late.noteStepError(asked.outer);
+      return Promise.reject(asked.outer.failure);
+    }
     let call = asked;
     try {
       if (options !== undefined) call = { ...asked, ...rulesOf(asked.name, options) };
@@ -360,6 +368,7 @@ export class Steps {
       return parseOwnJson(text, this.#parts.bigint);
     } catch (error) {
       underWay?.ended(call.isHalfDone ? "half done" : "failed");
+      this.late.noteStepError(outer);
       if (outer === undefined) this.noteFailure(name);
       else for (const around of outer.withOuter) around.hasInnerError = true;
       throw error;
@@ -416,6 +425,7 @@ export class Steps {
         turn,
         tries: ++tries,
         order: call.order,
+        keepsLateResult: call.keepsLateResult,
       });
       const perform = () => this.#perform(call, scope, failures + 1);
       const end = await (spans === undefined ? perform() : spans.step(name, perform));
@@ -470,17 +480,15 @@ export class Steps {
     host.status.caughtUp();
     host.begun.began(scope);
     try {
-      result = await (timeoutMs === undefined
-        ? work()
-        : scope.within({ ms: timeoutMs, after: host.after, onTimeout }, work));
+      result = await (timeoutMs === undefined ? work() : scope.within(
+        { ms: timeoutMs, graceMs: host.graceMs, after: host.after, onTimeout },
+        work,
+      ));
       if (scope.emitted !== undefined) {
         await host.emitter.stored(scope.emitted);
       }
       await this.writer.store(scope, result, {
         stored: () => {
-          if (scope.lateWarning !== undefined) {
-            this.#parts.lost(scope.lateWarning);
-          }
           running.noteStored(scope);
           ended();
         },
@@ -534,17 +542,13 @@ export class Steps {
     return running;
   }
 
-  /** Throws if the step was told to stop, and may no longer do that. */
-  judgeSaving(scope: StepScope, deed: Parameters<typeof judgeSaving>[1]): void {
-    judgeSaving(scope, deed, this.#parts);
-  }
-
   /** Calls the step's function, and stores what undoes it (handler.ST2). */
   async #resultOf({ fn, undo }: StepCall, scope: StepScope): Promise<string> {
-    const { bigint, lost, dropLateResults } = this.#parts;
+    const { bigint, lost } = this.#parts;
     const value = await scope.run(fn);
-    const abort = scope.abortOf(this.#parts.signal());
-    const isDropped = abort !== undefined && scope.hasChunks && dropLateResults === true;
+    const abort = this.late.cutShortBy(scope);
+    // A try that its timeout has left behind runs beside the next one, so each may have an effect of its own.
+    const isReplaced = abort !== undefined && (scope.hasChunks || !scope.hasFailed);
     this.#parts.host.begun.returned(scope);
     const what = `the result of step ${JSON.stringify(scope.name)}`;
     let result: string | undefined;
@@ -558,23 +562,20 @@ export class Steps {
     } finally {
       // A step whose result can't be stored has had its effect all the same.
       const given = () => result === undefined ? value : parseOwnJson(result, bigint);
-      if (undo !== undefined) await this.#storeUndo(scope, undo, { result, given, isDropped });
+      if (undo !== undefined) await this.#storeUndo(scope, undo, { result, given, isReplaced });
     }
-    if (isDropped) { // (handler.LR1)
-      lost(lineOfDropped(scope, { hasUndo: undo !== undefined }));
+    if (abort !== undefined) { // (handler.LR1)
+      this.late.logDropped(scope, { isUndoReplaced: isReplaced && undo !== undefined });
       throw scope.hasFailed ? scope.failure : abort.reason;
     }
-    if (!scope.hasFailed) {
-      const line = abort && lineOfStored(scope, dropLateResults);
-      // After the timeout of a step around it, the attempt may end while this result is on its way to the node.
-      if (line !== undefined && scope.failure !== undefined) lost(line);
-      else scope.lateWarning = line;
-      return result;
-    }
+    if (!scope.hasFailed) return result;
     if (scope.failure instanceof StepTimeoutError && undo === undefined) {
       lost(
         `${what} came after its timeout, and is dropped, so a retry repeats the step's effect. ` +
-          "To end the step in time, pass ctx.currentStep().signal to the calls that it makes",
+          "To end the step in time, pass ctx.currentStep().signal to the calls that it makes" +
+          (scope.keepsLateResult
+            ? ""
+            : ". To wait for its result, give it the option keepLateResult"),
       );
     }
     throw scope.failure;
@@ -583,10 +584,10 @@ export class Steps {
   async #storeUndo(
     { name, turn, tries }: StepScope,
     { request, payloadOf }: NonNullable<StepRules["undo"]>,
-    { result, given, isDropped }: {
+    { result, given, isReplaced }: {
       readonly result: string | undefined;
       readonly given: () => unknown;
-      readonly isDropped: boolean;
+      readonly isReplaced: boolean;
     },
   ): Promise<void> {
     const { host } = this.#parts;
@@ -596,7 +597,7 @@ export class Steps {
         host,
         { what: "its payload", digits: true },
       );
-      const mark = isDropped && { dropped: true } as const;
+      const mark = isReplaced && { dropped: true } as const;
       await host.keepUndo({ kind: "undo", name, turn, try: tries, request, payload, ...mark });
     } catch (error) {
       await this.#refuse(name, `has run, but can't be undone: ${reportOf(error).message}`);

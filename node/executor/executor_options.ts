@@ -25,7 +25,6 @@ export function executorOptionsOf(
     handlerDefaults: {
       timeoutMs: handlers.timeoutMs,
       stepsRestartTimeout: handlers.stepsRestartTimeout,
-      dropLateResults: handlers.dropLateResults,
     },
     sandboxes,
     dedicatedSandboxes: executors.dedicatedWorkers,

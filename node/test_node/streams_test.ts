@@ -61,29 +61,8 @@ Deno.test("time passes while stream() waits, and a stream without an end is an e
   await assert.rejects(Array.fromAsync(endless.stream()), /this wait would never end/);
 });
 
-Deno.test("only its option decides whether a step that has emitted keeps a late result", async () => {
-  const answer = defineJob({
-    name: "answer",
-    timeout: "1m",
-    run: (ctx) =>
-      ctx.step("reply", async () => {
-        await ctx.emit(ctx.attempt);
-        if (ctx.attempt > 1) return "whole";
-        await new Promise((stop) => ctx.signal.addEventListener("abort", stop));
-        return "half";
-      }),
-  });
-  for (const [drops, text, attempt] of [[undefined, "half", 1], [true, "whole", 2]] as const) {
-    const config = { handlers: { dropLateResults: drops } };
-    const node = createTestNode({ handlers: [answer], defaults: "0.10", config });
-    const job = await node.client.submit(answer);
-    await node.pass("1h");
-    assert.deepEqual([await job.result(), await job.emitted()], [text, [attempt]]);
-  }
-});
-
-for (const [drops, undone] of [[true, ["whole"]], [undefined, ["whole", "half"]]] as const) {
-  Deno.test(`a step that timed out is undone as ${undone}, with dropLateResults: ${drops}`, async () => {
+for (const [emits, undone] of [[true, ["whole"]], [false, ["whole", "half"]]] as const) {
+  Deno.test(`a step that timed out is undone as ${undone}, with chunks: ${emits}`, async () => {
     const refunds: unknown[] = [];
     const refund = defineJob({ name: "refund", run: (_ctx, text) => void refunds.push(text) });
     let [tries, fails] = [0, true];
@@ -92,7 +71,7 @@ for (const [drops, undone] of [[true, ["whole"]], [undefined, ["whole", "half"]]
       async run(ctx) {
         await ctx.step("reply", async () => {
           const { signal } = ctx.currentStep();
-          await ctx.emit("text");
+          if (emits) await ctx.emit("text");
           if (++tries > 1) return "whole";
           await new Promise((stop) => signal.addEventListener("abort", stop));
           return "half";
@@ -102,8 +81,7 @@ for (const [drops, undone] of [[true, ["whole"]], [undefined, ["whole", "half"]]
         });
       },
     });
-    const config = { handlers: { dropLateResults: drops } };
-    const node = createTestNode({ handlers: [answer, refund], config });
+    const node = createTestNode({ handlers: [answer, refund] });
     await node.client.submit(answer);
     await node.pass("1h");
     assert.deepEqual(refunds.splice(0), undone);

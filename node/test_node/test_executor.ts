@@ -264,7 +264,6 @@ export class TestExecutor implements Executor {
       timeoutMs,
       stepsRestartTimeout: this.#defaults.stepsRestartTimeout && order.timeoutMs === null &&
         handler.hasDefaultTimeout,
-      dropLateResults: this.#defaults.dropLateResults,
       ...(handler.graceMs !== null && { graceMs: handler.graceMs }),
     });
   }

@@ -135,7 +135,7 @@ func (a *attempt) run(ctx context.Context, handler Handler) {
 		a.stop(ErrAttemptEnded)
 		a.worker.queueEnd(a, end)
 	}()
-	err = a.worker.middleware(context.WithValue(ctx, attemptKey{}, a), func(ctx context.Context) (err error) {
+	err = a.worker.middleware(&watchedContext{Context: context.WithValue(ctx, attemptKey{}, a)}, func(ctx context.Context) (err error) {
 		a.handlerCtx.Store(&ctx)
 		result, err = a.callHandler(ctx, handler)
 		return err

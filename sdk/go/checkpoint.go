@@ -7,9 +7,10 @@ import (
 
 // checkpoints has what an attempt knows of its checkpoint. The attempt's mutex guards it.
 type checkpoints struct {
-	exists    bool // the attempt came with one
-	startNote checkpointNote
-	isUsed    bool // the handler has read or written one
+	exists     bool // the attempt came with one
+	startNote  checkpointNote
+	isUsed     bool // the handler has read or written one
+	wasRefused bool // the log says that a late one was
 }
 
 // checkpointNote is stored with a checkpoint.
@@ -32,8 +33,9 @@ func newCheckpoints(a *assignment) checkpoints {
 	return c
 }
 
-// Checkpoint stores a value for later attempts, and returns once it is durable. It still works
-// during the grace period after ctx has ended, unless [WorkerOptions].DropLateResults refuses it.
+// Checkpoint stores a value for later attempts, and returns once it is durable. After ctx has ended,
+// it returns the cause if the code can have heard of that, since the work before it may be incomplete. To store
+// it during the grace period all the same, pass [context.WithoutCancel] of ctx.
 //
 // Give keys to the steps and waits of a loop that goes on from its checkpoint. Without, its job is held.
 func Checkpoint(ctx context.Context, value any) error {
@@ -45,15 +47,15 @@ func Checkpoint(ctx context.Context, value any) error {
 	if err := unlessRepeated(err, a.isRepeating(ctx)); err != nil {
 		return err
 	}
-	return a.writeCheckpoint(stepIn(ctx), text)
+	return a.writeCheckpoint(ctx, text)
 }
 
-func (a *attempt) writeCheckpoint(step *runningStep, text string) error {
+func (a *attempt) writeCheckpoint(ctx context.Context, text string) error {
 	a.checkpointOrder.Lock()
 	defer a.checkpointOrder.Unlock()
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if err := a.whyNoCheckpoint(step); err != nil {
+	if err := a.whyNoCheckpoint(ctx); err != nil {
 		return err
 	}
 	report := a.worker.queueAwaited(a, reportBody{Kind: "checkpoint", Value: text, Note: a.noteText()})
@@ -67,8 +69,9 @@ func (a *attempt) writeCheckpoint(step *runningStep, text string) error {
 	return nil
 }
 
-// whyNoCheckpoint is called with a.mu. step may be nil.
-func (a *attempt) whyNoCheckpoint(step *runningStep) error {
+// whyNoCheckpoint is called with a.mu.
+func (a *attempt) whyNoCheckpoint(ctx context.Context) error {
+	step := stepIn(ctx)
 	if a.suspension.Load() != nil || step != nil && step.isAbandoned {
 		return ErrSuspended
 	}
@@ -77,7 +80,7 @@ func (a *attempt) whyNoCheckpoint(step *runningStep) error {
 			return a.abandon(step)
 		}
 	}
-	return a.judgeSaving(step, "saves a checkpoint")
+	return a.judgeCheckpoint(ctx)
 }
 
 // noteText returns the note for a checkpoint, or "" if it needs none. The caller holds a.mu.

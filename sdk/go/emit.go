@@ -17,8 +17,8 @@ const chunkCharsMax = 256 << 10
 // Emit waits only if chunks come faster than the node stores them. A step's chunks are durable before its result.
 // The goroutines of a step may call Emit side by side, until the step's function returns.
 //
-// Once ctx has ended, Emit returns its cause. It adds the chunk all the same, because a late result counts, unless
-// the worker has [WorkerOptions].DropLateResults.
+// Once ctx has ended, Emit returns its cause. It adds the chunk all the same, because the step may have
+// [StepOptions].KeepLateResult.
 func Emit(ctx context.Context, value any) error {
 	a, err := attemptIn(ctx, "Emit")
 	if err != nil {
@@ -36,6 +36,7 @@ func Emit(ctx context.Context, value any) error {
 	if size := chars(text); size > chunkCharsMax {
 		invalid = fmt.Errorf("it has %d characters as JSON, but can have %d: emit it in parts", size, chunkCharsMax)
 	}
+	ctx = unwatched(ctx)
 	return cmp.Or(a.emit(ctx, try, text, invalid), context.Cause(ctx))
 }
 
@@ -47,14 +48,13 @@ type tryOutput struct {
 	failure     error // why it has failed, or is bound to
 	hasReturned bool  // its function has
 	hasChunks   bool  // it has emitted, or a step inside it has, perhaps in an earlier attempt
-	isLate      bool  // its function has returned a result after its context had ended, and the log is yet to say so
-	isDropped   bool  // DropLateResults has dropped that result
+	isDropped   bool  // its late result is
 
-	ctx          context.Context // the one that its function gets
-	hasSavedLate bool            // the log says that it has saved or submitted something after ctx had ended
+	ctx        *watchedContext // the one that its function gets
+	wasRefused bool            // the log says that something it saved or submitted was
 
-	ownDeadlines map[<-chan struct{}]context.Context // the contexts of its chunks that have an earlier deadline than ctx
-	isCutShort   bool                                // one of them had run out when its function returned a result
+	ownDeadlines      map[<-chan struct{}]context.Context // the contexts of its chunks that have an earlier deadline than ctx
+	isPastOwnDeadline bool                                // one of them had run out when its function returned a result
 }
 
 type tryOutputKey struct{}
@@ -88,7 +88,7 @@ func (a *attempt) emit(ctx context.Context, try *tryOutput, text string, invalid
 // callEmitting calls the step's function with a context for [Emit]. A try that has lost a chunk fails, whatever
 // the function returns.
 func (a *attempt) callEmitting(ctx context.Context, step *runningStep) (string, error) {
-	try := &tryOutput{step: step, ctx: ctx}
+	try := &tryOutput{step: step, ctx: watch(ctx)}
 	a.mu.Lock()
 	step.output = try
 	a.mu.Unlock()

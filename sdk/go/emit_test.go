@@ -182,7 +182,7 @@ func TestChunksAreDiscardedHoweverAStepFails(t *testing.T) {
 
 func TestALateResultHasAllItsChunks(t *testing.T) {
 	node := newFakeNode(t)
-	node.runAnswer(&StepOptions[any]{Timeout: time.Millisecond}, func(ctx context.Context) error {
+	node.runAnswer(&StepOptions[any]{Timeout: time.Millisecond, KeepLateResult: true}, func(ctx context.Context) error {
 		<-ctx.Done()
 		equal(t, Emit(ctx, 1), ErrStepTimeout)
 		return nil
@@ -193,7 +193,6 @@ func TestALateResultHasAllItsChunks(t *testing.T) {
 
 func TestALateResultFailsAStepWhoseFirstChunkIsLateToo(t *testing.T) {
 	node := newFakeNode(t)
-	node.dropsLateResults = true
 	node.runAnswer(&StepOptions[any]{Timeout: time.Millisecond}, func(ctx context.Context) error {
 		<-ctx.Done()
 		equal(t, Emit(ctx, 1), ErrStepTimeout)
@@ -205,7 +204,6 @@ func TestALateResultFailsAStepWhoseFirstChunkIsLateToo(t *testing.T) {
 
 func TestAResultAfterTheHandlersOwnCancellationIsDiscarded(t *testing.T) {
 	node := newFakeNode(t)
-	node.dropsLateResults = true
 	node.run(assignment{}, func(ctx context.Context) (any, error) {
 		group, cancel := context.WithCancelCause(ctx)
 		equal(t, answer(group, nil, func(ctx context.Context) error {
@@ -220,7 +218,6 @@ func TestAResultAfterTheHandlersOwnCancellationIsDiscarded(t *testing.T) {
 
 func TestEachTryWithADroppedResultHasItsUndo(t *testing.T) {
 	node, tries := newFakeNode(t), 0
-	node.dropsLateResults = true
 	node.run(assignment{}, func(ctx context.Context) (any, error) {
 		return StepWith(ctx, "book", func(ctx context.Context) (int, error) {
 			tries++

@@ -7,18 +7,11 @@ import (
 	"time"
 )
 
-// This file decides about a step whose function returns a result after its context has ended. A library may end a
-// stream without an error then, so the result may be half an answer. But it may also be that of a payment, which
-// must not be repeated, or the text that a stop button keeps. Chunks are only a hint, because a payment may emit its
-// progress, so an option decides.
+// This file decides about what a handler's code returns or saves after its context has ended. A loop may end then
+// without an error, and nothing tells what it returns from a whole result. But code that can't have heard of the end
+// has run to its own, and may be a payment, which must not be repeated.
 
-// lateResults is what the worker's options say of a step that has emitted, and returns after it was told to stop.
-// With neither field, its result is stored with a warning.
-type lateResults struct{ drop, keep bool }
-
-const setTheOption = "set the worker's DropLateResults. To do without this warning, set NoDropLateResults"
-
-const ifIncomplete = "If the result may be incomplete, use orrery retry with --from-step, and let the step return ctx.Err() as its error"
+const keepIt = "give the step the option KeepLateResult"
 
 // noteChunks tells the running tries of the step, which may be nil, and of those around it that they have emitted.
 // The caller holds a.mu.
@@ -31,7 +24,7 @@ func noteChunks(step *runningStep) {
 // noteOwnDeadline remembers the context of a chunk if the step's function has given it a deadline. The caller holds a.mu.
 func (try *tryOutput) noteOwnDeadline(ctx context.Context) {
 	own, hasOwn := ctx.Deadline()
-	if given, hasGiven := try.ctx.Deadline(); !hasOwn || hasGiven && !own.Before(given) {
+	if given, hasGiven := try.ctx.Context.Deadline(); !hasOwn || hasGiven && !own.Before(given) {
 		return
 	}
 	if try.ownDeadlines == nil {
@@ -60,44 +53,85 @@ func whyStopped(ctx context.Context) error {
 	return cause
 }
 
-// judgeSaving is called before the step, which may be nil, saves or submits something. It returns the error with
-// which that is refused, or nil. The caller holds a.mu.
+// noteLoss is called when a step or wait that got ctx gives err to its caller, who may then skip that work.
+func noteLoss(ctx context.Context, err error) {
+	if w := watchOf(ctx); err != nil && w != nil && whyStopped(w.Context) != nil {
+		w.hasLost.Store(true)
+	}
+}
+
+// cutShortBy returns the cause with which the context has ended, if its code can have heard of that, or nil.
+func (w *watchedContext) cutShortBy() error {
+	canHear := w.hasLost.Load()
+	for around := w; around != nil; around = around.outer {
+		canHear = canHear || around.isHeard()
+	}
+	if !canHear {
+		return nil
+	}
+	return whyStopped(w.Context)
+}
+
+// cutShortBy returns the error that takes the place of its running try's work, or nil. The caller holds a.mu.
+func (s *runningStep) cutShortBy() error {
+	switch {
+	case s.keepsLateResult:
+		return nil
+	case s.output.hasChunks:
+		return whyStopped(s.output.ctx.Context)
+	}
+	return s.output.ctx.cutShortBy()
+}
+
+// judgeSaving is called before a step saves or submits something. It returns the error with which that is refused,
+// or nil, as it does if the step is nil. The caller holds a.mu.
 func (a *attempt) judgeSaving(step *runningStep, deed string) error {
-	for step != nil && (!step.output.hasChunks || step.output.hasReturned) {
+	for step != nil && step.output.hasReturned {
 		step = step.outer
 	}
-	if step == nil || a.worker.late.keep {
+	if step == nil {
 		return nil
 	}
-	cause := whyStopped(step.output.ctx)
-	if cause == nil {
-		return nil
-	}
-	fate := "so DropLateResults refuses it"
-	if !a.worker.late.drop {
-		cause, fate = nil, "but it is accepted. To refuse it, "+setTheOption
-	}
-	if !step.output.hasSavedLate {
-		step.output.hasSavedLate = true
-		a.worker.queueLogLine(a, fmt.Sprintf("the step %q has emitted, and %s after it was told to stop. "+
-			"That may be half an answer, %s", step.name, deed, fate))
+	cause := step.cutShortBy()
+	if cause != nil && !step.output.wasRefused {
+		step.output.wasRefused = true
+		a.logRefusal(fmt.Sprintf("the step %q %s", step.name, deed), keepIt)
 	}
 	return cause
 }
 
-// judgeResult is called when the step's function has returned a result. It returns the error with which the try
-// fails instead, or nil. After the step's own Timeout, [attempt.logOverrun] tells of a result without chunks.
-func (a *attempt) judgeResult(ctx context.Context, step *runningStep, isOverrun bool) error {
-	cause := whyStopped(ctx)
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	step.output.isLate = cause != nil && (step.output.hasChunks || !isOverrun)
-	step.output.isCutShort = cause == nil && step.output.hasPassedOwnDeadline()
-	if cause == nil || !step.output.hasChunks || step.isAbandoned || !a.worker.late.drop {
+// judgeCheckpoint is the same for a checkpoint, also outside of steps. The caller holds a.mu.
+func (a *attempt) judgeCheckpoint(ctx context.Context) error {
+	if whyStopped(unwatched(ctx)) == nil {
 		return nil
 	}
-	line := fmt.Sprintf("the step %q has emitted, and returned after it was told to stop. "+
-		"Its result may be half an answer, so DropLateResults drops it, and this try of the step fails", step.name)
+	if step := stepIn(ctx); step != nil {
+		return a.judgeSaving(step, "saves a checkpoint")
+	}
+	cause := watchOf(ctx).cutShortBy()
+	if cause != nil && !a.checkpoint.wasRefused {
+		a.checkpoint.wasRefused = true
+		a.logRefusal("the handler saves a checkpoint", "pass context.WithoutCancel(ctx) to Checkpoint")
+	}
+	return cause
+}
+
+func (a *attempt) logRefusal(deed, cure string) {
+	a.worker.queueLogLine(a, deed+" after it was told to stop. The work before that may be incomplete, so it is refused. To accept it, "+cure)
+}
+
+// judgeResult is called when the step's function has returned a result. It returns the error with which the try
+// fails instead, or nil.
+func (a *attempt) judgeResult(step *runningStep) error {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	cause := step.cutShortBy()
+	if cause == nil || step.isAbandoned {
+		step.output.isPastOwnDeadline = !step.keepsLateResult && step.output.hasPassedOwnDeadline()
+		return nil
+	}
+	line := fmt.Sprintf("the step %q returned after it was told to stop. "+
+		"Its result may be incomplete, so it is dropped, and this try of the step fails", step.name)
 	if len(step.inner) > 0 {
 		line += ", but the steps inside it that are stored stay"
 	}
@@ -105,24 +139,15 @@ func (a *attempt) judgeResult(ctx context.Context, step *runningStep, isOverrun 
 	if step.undo != nil {
 		line += ". If the step returns again, only its latest result is undone"
 	}
-	a.worker.queueLogLine(a, line)
+	a.worker.queueLogLine(a, line+". To store such a result, "+keepIt)
 	return cause
 }
 
-// logLateResult is called when the step's result is stored. The caller holds a.mu.
-func (a *attempt) logLateResult(step *runningStep) {
-	switch {
-	case step.output.isCutShort && !a.worker.late.keep:
+// logOwnDeadline is called when the step's result is stored. The caller holds a.mu.
+func (a *attempt) logOwnDeadline(step *runningStep) {
+	if step.output.isPastOwnDeadline {
 		a.worker.queueLogLine(a, fmt.Sprintf("the step %q has emitted with a context of its own, and returned after that had timed out. "+
 			"Its result may be half an answer, but it is stored, so a retry doesn't run the step again. "+
-			"To fail the try, return that context's error. To keep such results without this warning, emit with the step's context", step.name))
-	case !step.output.isLate, step.output.hasChunks && a.worker.late.keep:
-	case step.output.hasChunks:
-		a.worker.queueLogLine(a, fmt.Sprintf("the step %q has emitted, and returned after it was told to stop. "+
-			"Its result may be half an answer, but it is stored, so a retry doesn't run the step again. To drop such results, "+
-			setTheOption, step.name))
-	default:
-		a.worker.queueLogLine(a, fmt.Sprintf("the step %q returned after it was told to stop, and its result is stored, "+
-			"so a retry doesn't run it again. "+ifIncomplete, step.name))
+			"To fail the try, return that context's error. To keep such results without this warning, %s", step.name, keepIt))
 	}
 }

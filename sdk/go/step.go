@@ -29,8 +29,7 @@ type StepOptions[T any] struct {
 	Key any
 
 	// Timeout ends the context of each try with [ErrStepTimeout]. If the function then returns an error, the
-	// try fails with the name "StepTimeoutError". A result that comes late counts, unless
-	// [WorkerOptions].DropLateResults drops it.
+	// try fails with the name "StepTimeoutError". So does a late result that is dropped.
 	Timeout time.Duration
 
 	// Retry tries the step again by itself, with the defaults of a job's retries. The handler gets only
@@ -40,6 +39,10 @@ type StepOptions[T any] struct {
 
 	// Undo is the job that undoes the finished step if this job fails for good or is cancelled.
 	Undo *Undo[T]
+
+	// KeepLateResult stores what the function returns or saves after its context has ended. Without it, that
+	// is dropped if the function can have heard of the end, because it may then be incomplete.
+	KeepLateResult bool
 }
 
 // StepWith is a [Step] with options, which may be nil. A step inside another can't have Retry or Undo.
@@ -61,8 +64,10 @@ func StepWith[T any](ctx context.Context, name string, run func(ctx context.Cont
 	if options != nil {
 		plan.name, plan.itemKey, plan.invalid = withKey(name, options.Key)
 		plan.timeout, plan.retry, plan.undo = options.Timeout, options.Retry, options.Undo.of(&returned)
+		plan.keepsLateResult = options.KeepLateResult
 	}
-	text, err := a.step(ctx, plan)
+	text, err := a.step(unwatched(ctx), plan)
+	noteLoss(ctx, err)
 	if err != nil {
 		return none, err
 	}
@@ -89,6 +94,8 @@ type stepPlan struct {
 	run     func(context.Context) (string, error)
 	retry   *Retry
 	undo    *undoPlan
+
+	keepsLateResult bool
 }
 
 func (p stepPlan) check(a *attempt, from caller) error {
@@ -388,7 +395,7 @@ func (a *attempt) endStep(step *runningStep, isStored bool) {
 	defer a.mu.Unlock()
 	a.steps.usesOf(step.name).running = false
 	if isStored {
-		a.logLateResult(step)
+		a.logOwnDeadline(step)
 		a.logIfStoredLate(step)
 		a.received.noteResult(step.use(), step.position)
 		a.stepErrors.noteCompletion(step)

@@ -23,8 +23,9 @@ func (a *attempt) callInTime(ctx context.Context, step *runningStep) (string, er
 		ctx, cancel = context.WithDeadlineCause(ctx, deadline, ErrStepTimeout)
 		defer cancel()
 	}
+	given := watch(context.WithValue(ctx, runningStepKey{}, step))
 	a.mu.Lock()
-	step.output.ctx = ctx
+	step.output.ctx = given
 	a.mu.Unlock()
 	if step.undo != nil {
 		defer a.warnAtStop(ctx, step)()
@@ -37,10 +38,10 @@ func (a *attempt) callInTime(ctx context.Context, step *runningStep) (string, er
 		warnOfOverrun = sync.OnceFunc(func() { a.logOverrun(step) })
 		defer time.AfterFunc(step.timeout+noticeAfter, warnOfOverrun).Stop()
 	}
-	result, err := callStep(context.WithValue(ctx, runningStepKey{}, step), step.run)
+	result, err := callStep(given, step.run)
 	isLate := step.timeout > 0 && !time.Now().Before(deadline)
 	if err == nil {
-		err = a.judgeResult(ctx, step, isLate)
+		err = a.judgeResult(step)
 	}
 	if isLate && err == nil {
 		warnOfOverrun()
@@ -55,9 +56,6 @@ func (a *attempt) logOverrun(step *runningStep) {
 		"To end the step in time, pass its context to the calls that it makes", step.name, step.timeout)
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if !step.output.hasChunks {
-		line += ". Without chunks, a late result counts. " + ifIncomplete
-	}
 	a.worker.queueLogLine(a, line)
 }
 

@@ -26,20 +26,19 @@ func TestTimeoutOfTheJobUsesUpATry(t *testing.T) {
 			close(finish)
 			late := node.expect("step")
 			equal(t, jsonOf([]any{late.Try, late.Result}), `[2,"7"]`)
-			contains(t, jsonOf(node.expect("log").Lines), "returned after it was told to stop, and its result is stored")
 			node.expect("timeout")
 		})
 	}
 }
 
-func TestALateResultCountsAndIsLogged(t *testing.T) {
+func TestAKeptResultCountsAndItsOverrunIsLogged(t *testing.T) {
 	node := newFakeNode(t)
 	node.run(assignment{}, func(ctx context.Context) (any, error) {
 		_, _ = StepWith(ctx, "quick", func(context.Context) (int, error) { return 1, nil }, &StepOptions[int]{Timeout: time.Hour})
 		return StepWith(ctx, "pay", func(ctx context.Context) (int, error) {
 			<-ctx.Done()
 			return 7, nil
-		}, &StepOptions[int]{Timeout: time.Millisecond})
+		}, &StepOptions[int]{Timeout: time.Millisecond, KeepLateResult: true})
 	})
 	var logged []string
 	report := receive(t, node.reports)
@@ -49,5 +48,4 @@ func TestALateResultCountsAndIsLogged(t *testing.T) {
 	equal(t, jsonOf(report.Result), `"7"`)
 	equal(t, len(logged), 1)
 	contains(t, jsonOf(logged), "has gone on after its Timeout of 1ms")
-	contains(t, jsonOf(logged), "If the result may be incomplete")
 }

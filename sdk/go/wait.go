@@ -238,7 +238,8 @@ func first(ctx context.Context, function string, futures ...AnyFuture) (int, err
 	if err != nil {
 		return -1, err
 	}
-	winner, err := a.awaitFirst(ctx, waits, theHandler)
+	winner, err := a.awaitFirst(unwatched(ctx), waits, theHandler)
+	noteLoss(ctx, err)
 	return winner, a.obeyHalt(ctx, theHandler, err)
 }
 
@@ -257,6 +258,7 @@ func startWait(ctx context.Context, function string, terms newWait, key any, inv
 		return started{err: err}
 	}
 	w, err := a.useWait(&terms)
+	noteLoss(ctx, err)
 	return started{w, err}
 }
 

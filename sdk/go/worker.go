@@ -36,7 +36,6 @@ type Worker struct {
 	middleware func(context.Context, func(context.Context) error) error
 	listeners  listeners
 	lease      time.Duration
-	late       lateResults
 	timeout    time.Duration // the default of its handlers
 	log        *slog.Logger
 
@@ -115,7 +114,6 @@ func NewWorker(client *Client, options WorkerOptions) (*Worker, error) {
 		middleware:    options.Middleware,
 		listeners:     listeners{options.OnCompleted, options.OnRetry, options.OnFailed},
 		lease:         cmp.Or(options.Lease, defaultLease),
-		late:          lateResults{drop: options.DropLateResults, keep: options.NoDropLateResults},
 		timeout:       options.Timeout,
 		log:           cmp.Or(options.Logger, slog.Default()),
 		slotsFreed:    make(signal, 1),

@@ -42,10 +42,8 @@ type WorkerOptions struct {
 	OnRetry     func(ctx context.Context, err error)
 	OnFailed    func(ctx context.Context, err error)
 
-	// DropLateResults drops what a step that has emitted returns after its context has ended, so that a retry runs
-	// the step again. Without it, that result is stored, and the job's log warns that it may be half an answer.
-	DropLateResults   bool
-	NoDropLateResults bool // stores it without the warning
+	DropLateResults   bool // has no effect: late results that may be incomplete are always dropped
+	NoDropLateResults bool // is refused by [NewWorker]
 
 	Defaults  string // "0.10" stands for a Timeout of ten minutes with StepsRestartTimeout, unless you set these
 	Strict    bool   // has no effect: every handler follows the rules of replays
@@ -63,8 +61,8 @@ func (o WorkerOptions) checked() (WorkerOptions, error) {
 	if o.StepsRestartTimeout && o.NoStepsRestartTimeout {
 		return o, errors.New("orrery: the worker has both StepsRestartTimeout and NoStepsRestartTimeout; set only one")
 	}
-	if o.DropLateResults && o.NoDropLateResults {
-		return o, errors.New("orrery: the worker has both DropLateResults and NoDropLateResults; set only one")
+	if o.NoDropLateResults {
+		return o, fmt.Errorf("orrery: the worker has NoDropLateResults. Remove it, and give a step whose late result must stay the option KeepLateResult: see %s", upgradesPage)
 	}
 	if o.Timeout < 0 && o.Timeout != NoTimeout {
 		return o, fmt.Errorf("orrery: the worker's Timeout must be above zero or NoTimeout, but is %v", o.Timeout)

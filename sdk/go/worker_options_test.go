@@ -31,7 +31,7 @@ func TestDefaultsGiveWayToExplicitOptions(t *testing.T) {
 			t.Errorf("%+v: got %s and the error %v", c, got, err)
 		}
 	}
-	for _, wrong := range []WorkerOptions{{StepsRestartTimeout: true, NoStepsRestartTimeout: true}, {DropLateResults: true, NoDropLateResults: true}, {Timeout: -1}} {
+	for _, wrong := range []WorkerOptions{{StepsRestartTimeout: true, NoStepsRestartTimeout: true}, {Timeout: -1}} {
 		if _, err := wrong.checked(); err == nil {
 			t.Errorf("%+v was accepted", wrong)
 		}
@@ -48,6 +48,7 @@ func TestRemovedChoicesAreRefusedWithTheUpgradePage(t *testing.T) {
 	}
 	for want, options := range map[string]WorkerOptions{
 		`but is "0.9"`:                     {Handlers: handlers(false), Defaults: "0.9"},
+		"the option KeepLateResult":        {Handlers: handlers(false), NoDropLateResults: true},
 		"the worker has NotStrict":         {Handlers: handlers(false), NotStrict: true},
 		`the handler "test" has NotStrict`: {Handlers: handlers(true)},
 	} {

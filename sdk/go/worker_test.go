@@ -42,8 +42,6 @@ type fakeNode struct {
 	intercept func(sentWork) (status int) // 0 lets the request pass
 	judge     func(reportBody) verdict
 	stop      func(token string) (reason string)
-
-	dropsLateResults bool // the worker that run starts does
 }
 
 func newFakeNode(t *testing.T) *fakeNode {
@@ -145,7 +143,7 @@ func (n *fakeNode) run(a assignment, run func(context.Context) (any, error)) *Wo
 	a.Token, a.Name, a.Payload = "t", "test", "null"
 	n.attempts <- &a
 	handler := testJob.Handle(func(ctx context.Context, _ any) (any, error) { return run(ctx) })
-	return n.start(WorkerOptions{Handlers: []Handler{handler}, DropLateResults: n.dropsLateResults})
+	return n.start(WorkerOptions{Handlers: []Handler{handler}})
 }
 
 func (n *fakeNode) expect(kind string) reportBody {

@@ -44,12 +44,10 @@ export const STREAM_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: "late-result-stored",
-    breaks: "a node stores the late result of a step that has emitted, despite dropLateResults",
+    breaks: "a node stores the late result of a step that can have heard of the stop",
     streams: true,
     afterEmit(ctx) {
-      for (const scope of (attemptOf(ctx) as Attempt).steps.scope?.withOuter ?? []) {
-        scope.hasChunks = false;
-      }
+      (attemptOf(ctx) as Attempt).steps.late.cutShortBy = () => undefined;
     },
   },
 ];

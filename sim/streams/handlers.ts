@@ -10,7 +10,7 @@ import type { Random } from "../world/random.ts";
 import { digestOf, type Emitted } from "./checker.ts";
 import type { Part, PlannedStep, Program } from "./plan.ts";
 
-/** Only the nodes have the first, and only the workers the second. Only the nodes drop late results. */
+/** Only the nodes have the first, and only the workers the second. Only the workers keep late results. */
 export const HANDLER_NAMES = { local: "write-here", remote: "write-there" } as const;
 
 /** Where a part of a program runs. */
@@ -55,7 +55,8 @@ export class Handlers {
   async #runStep(step: PlannedStep, place: Place): Promise<void> {
     const { ctx } = place;
     const { name, key, timeoutMs: timeout, retry, hasUndo, isCaught } = step;
-    const options = { key, timeout, retry, undo: hasUndo ? "noop" : undefined };
+    const keepLateResult = ctx.name === HANDLER_NAMES.remote;
+    const options = { key, timeout, retry, undo: hasUndo ? "noop" : undefined, keepLateResult };
     try {
       await ctx.step(name, () => this.#runTry(step, place), options);
     } catch (error) {

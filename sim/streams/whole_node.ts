@@ -56,7 +56,7 @@ export class WholeNode {
     const { life } = this;
     const clock = lifeClock(life, options);
     const log: Log = (...line) => void (life.dead || options.log(...line));
-    const file = { node: { id: claimant.node, slots: SLOTS }, handlers: { dropLateResults: true } };
+    const file = { node: { id: claimant.node, slots: SLOTS } };
     const readFile = () => JSON.stringify(file);
     const loaded = loadConfig({ args: [], env: {}, readFile });
     if (loaded.kind !== "config") throw new Error("the simulated configuration is invalid");

@@ -213,7 +213,7 @@ for (const isLate of [true, false]) {
       },
     });
     await job.result();
-    assert.equal((await log()).includes('step "pay" came after its timeout'), isLate);
+    assert.equal((await log()).includes('step "pay" returned after it was told to stop'), isLate);
   });
 }
 

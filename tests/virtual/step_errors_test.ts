@@ -252,7 +252,10 @@ Deno.test("a retried step submits its jobs once, and doesn't repeat its inner st
 
 Deno.test("a wrong option fails the job before the step runs, even if it is caught", async () => {
   const cases = [
-    [{ retries: 3 }, /there is no option "retries", only key, timeout, retry and undo/],
+    [
+      { retries: 3 },
+      /there is no option "retries", only key, timeout, retry, undo and keepLateResult/,
+    ],
     [{ retry: { attempts: 0 } }, /`retry.attempts` must be a whole number from 1 to 100/],
     [{ undo: () => {} }, /undo must name the handler that undoes the step/],
     [{ undo: { name: "unbook", payload: 5 } }, /undo.payload must be a function/],

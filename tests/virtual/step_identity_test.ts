@@ -181,6 +181,7 @@ Deno.test("a result within the grace period replaces the try that the job's time
     pay: (ctx) =>
       ctx.step("pay", () => new Promise((paid) => ctx.signal.onabort = () => paid(++tries)), {
         retry: { attempts: 1 },
+        keepLateResult: true,
       }),
   });
   assert.equal(await (await node.client.submit("pay", null, { timeout: "2s" })).result(), 1);

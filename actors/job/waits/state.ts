@@ -219,7 +219,7 @@ export interface StepUndo {
   readonly line: number;
   /** For a call: the number of its outcome, which has the job and its payload. */
   readonly outcome?: number | undefined;
-  /** `dropLateResults` has dropped the try's result, so the step's next undo takes the place of this one. */
+  /** The try's late result was dropped, so the step's next undo takes the place of this one. */
   readonly dropped?: true | undefined;
   /** A rerun has taken its step or call out of the history. What that did still holds. */
   readonly superseded?: true | undefined;

@@ -56,7 +56,7 @@ def options_of(fields: Action) -> Any:
 
 
 def step_options_of(action: Action) -> dict[str, Any]:
-    options = {"key": action.get("key")}
+    options = {"key": action.get("key"), "keep_late_result": action.get("keepLate")}
     if undo := action.get("undo"):
         options["undo"] = undo | {"payload": lambda _: undo["payload"]}
     if "timeoutMs" in action:
@@ -224,7 +224,7 @@ def perform(ctx: orrery.Context, actions: list[Action]) -> list[Any]:
     for action in due(ctx, actions):
         match action["op"]:
             case "checkpoint":
-                ctx.checkpoint(action["value"])
+                ctx.checkpoint(action["value"], keep_late=action.get("keepLate", False))
             case "cursor":
                 ctx.current_step().save_cursor(action["value"])
             case "emit":
@@ -306,7 +306,7 @@ async def perform_async(ctx: orrery.AsyncContext, actions: list[Action]) -> list
     for action in due(ctx, actions):
         match action["op"]:
             case "checkpoint":
-                await ctx.checkpoint(action["value"])
+                await ctx.checkpoint(action["value"], keep_late=action.get("keepLate", False))
             case "cursor":
                 await ctx.current_step().save_cursor(action["value"])
             case "emit":
@@ -450,7 +450,6 @@ async def work(settings: dict[str, Any]) -> None:
         lease=timedelta(milliseconds=settings["leaseMs"]),
         stop_timeout=timedelta(milliseconds=settings["stopMs"]),
         defaults=settings.get("defaults"),
-        drop_late_results=settings.get("dropLateResults"),
     )
     workers.append(worker)
     async with worker:

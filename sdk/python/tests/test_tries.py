@@ -77,9 +77,10 @@ def test_only_a_short_backoff_waits_in_place(
 
 
 @pytest.mark.parametrize("is_async", [False, True])
-def test_a_timeout_ends_a_try_and_a_late_result_counts(is_async: bool) -> None:
+def test_a_timeout_ends_a_try_and_a_kept_late_result_counts(is_async: bool) -> None:
     ignored: list[list[type[BaseException]]] = [[BaseException], []]
     options: Any = {"timeout": "1ms", "undo": "unbook", "retry": {"on": [orrery.StepTimeoutError]}}
+    options["keep_late_result"] = True
 
     def in_def(ctx: orrery.Context, _: None) -> None:
         def book() -> bool:
@@ -120,7 +121,7 @@ def test_a_step_that_runs_again_after_a_dropped_result_has_the_latest_undo() -> 
         ctx.step("reply", reply, timeout=timeout, undo="refund")
         decline()
 
-    with TestNode(eager=True, raise_failures=False, drop_late_results=True) as node:
+    with TestNode(eager=True, raise_failures=False) as node:
         node.stand_in("refund", undone.append)
         node.client.submit(answer, None)
         node.advance("1h")
@@ -138,7 +139,7 @@ def test_the_jobs_timeout_uses_up_a_try(ignored: Any, state: str) -> None:
             with contextlib.suppress(*ignored):
                 ctx.raise_if_stopped()
 
-        ctx.step("pay", pay, retry={"attempts": 1})
+        ctx.step("pay", pay, retry={"attempts": 1}, keep_late_result=True)
 
     assert (run(handle)[0].state, tries) == (state, [1])
 

@@ -213,4 +213,4 @@ def test_a_flag_can_decline_an_option_of_the_defaults(is_declined: bool) -> None
     add_worker_arguments(parser := argparse.ArgumentParser())
     flags = ["--defaults", "0.10", *["--no-steps-restart-timeout"] * is_declined]
     worker = orrery.Worker([idle], **worker_options(parser.parse_args(flags)))
-    assert worker._defaults.steps_restart_timeout is not is_declined
+    assert ("timeout/steps" in str(worker._description["sdk"])) is not is_declined

@@ -73,7 +73,7 @@ export class Run {
     if (text.length > CHECKPOINT_CHARS_MAX) {
       throw new NotSupportedError("size", `\`updateData\` with ${text.length} characters`);
     }
-    await this.ctx.checkpoint(JSON.parse(text));
+    await this.ctx.checkpoint(JSON.parse(text), { keepLate: true });
   }
 
   moveTo(atMs: number): Promise<void> | undefined {

@@ -133,7 +133,6 @@ export class Attempts {
       },
       timeoutMs,
       stepsRestartTimeout: attempt.mayRestartTimeout && handler?.description.hasDefaultTimeout,
-      dropLateResults: settings.dropLateResults,
       graceMs: handler?.description.graceMs ?? undefined,
       bigint: handler?.definition.bigint,
       unwind: handler?.definition.unwind,

@@ -42,7 +42,7 @@ export interface WorkerOptions {
   readonly timeout?: DurationLike | undefined;
   /** Each stored step restarts that timeout, so that it ends only the attempts that hang. */
   readonly stepsRestartTimeout?: boolean | undefined;
-  /** Drops what a step that has emitted returns after it was told to stop. Default: it is stored, with a warning. */
+  /** Has no effect: late results that may be incomplete are always dropped. */
   readonly dropLateResults?: boolean | undefined;
   /** Has no effect: every handler is strict. */
   readonly strict?: boolean | undefined;

@@ -23,6 +23,7 @@ import {
   DEFAULTS,
   DEFAULTS_OPTIONS,
   defaultsRule,
+  LATE_RESULTS_RULE,
   NO_TIMEOUT,
   STRICT_RULE,
 } from "../../../runtime/defaults.ts";
@@ -77,7 +78,6 @@ export interface Settings {
   readonly onRefused: (error: Error) => unknown;
   readonly defaults: WorkerOptions["defaults"];
   readonly stepsRestartTimeout: boolean;
-  readonly dropLateResults: boolean | undefined;
   readonly middleware: readonly Middleware[];
   /** Neither throws. `warn` is for the worker's own problems. */
   readonly log: (level: "warn" | "error", message: string) => void;
@@ -109,11 +109,8 @@ export function settingsOf<Use>(options: GivenOptions<Use>): Settings {
   check(strict === true, `\`strict\` ${STRICT_RULE}`);
   const { stepsRestartTimeout = table?.stepsRestartTimeout ?? false } = options;
   check(typeof stepsRestartTimeout === "boolean", "`stepsRestartTimeout` must be true or false");
-  const { dropLateResults } = options;
-  check(
-    dropLateResults === undefined || typeof dropLateResults === "boolean",
-    "`dropLateResults` must be true or false",
-  );
+  const { dropLateResults = true } = options;
+  check(dropLateResults === true, `\`dropLateResults\` ${LATE_RESULTS_RULE}`);
   const { library, onReconnect = () => {} } = options;
   check(typeof onReconnect === "function", "`onReconnect` must be a function");
   check(
@@ -185,7 +182,6 @@ export function settingsOf<Use>(options: GivenOptions<Use>): Settings {
     onRefused,
     defaults,
     stepsRestartTimeout,
-    dropLateResults,
     middleware,
     log,
     warn,

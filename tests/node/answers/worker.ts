@@ -52,7 +52,6 @@ const worker = createWorker({
 });
 const dropping = createWorker({
   ...settings,
-  dropLateResults: true,
   handlers: [
     trusting("trusting-openai", async function* (content, signal) {
       const parts = await new OpenAI().chat.completions.create(

@@ -8,6 +8,8 @@ import {
   type Action,
   caught,
   CHECKPOINT,
+  cursor,
+  FAIL,
   fresh,
   say,
   type Scene,
@@ -21,12 +23,7 @@ import { emit, read } from "./stream_cases.ts";
 const CUT_OFF = [CHECKPOINT, ...[say("waiting"), caught(UNTIL_STOPPED)].map(fresh)];
 const WHOLE = [["whole"]];
 const DROPPED =
-  /^the step "answer" has emitted, and returned after it was told to stop.*drop_?late_?results drops it/i;
-const STORED =
-  /^the step "answer" returned after it was told to stop, and its result is stored.*If the result may be incomplete.*--from-step/;
-const WARNED =
-  /^the step "answer" has emitted, and returned after it was told to stop.*may be half an answer, but it is stored.*drop_?late_?results/i;
-const DROPPING = { dropLateResults: true };
+  /^the step "answer" returned after it was told to stop.*so it is dropped.*keep_?late_?result$/i;
 
 const waiting = (worker: Program, id: string) =>
   until(() => worker.said(id).some(({ text }) => text === "waiting"), () => `${id} to wait`);
@@ -48,85 +45,92 @@ async function kept(scene: Scene, id: string): Promise<unknown[]> {
   return chunks.map(([, text]) => text);
 }
 
-/** Cancels an answer whose step then returns what it has. Returns the job's id. */
-async function stopAnswer(scene: Scene): Promise<string> {
-  const answer = step("answer", emit("text"), caught(UNTIL_STOPPED), value("half"));
-  const id = await scene.script([answer]);
-  await read(scene, id, 1);
+/** It emits, and returns what it has when it is told to stop. */
+const KEPT_ANSWER = {
+  ...step("answer", emit("text"), say("waiting"), caught(UNTIL_STOPPED), value("half")),
+  keepLate: true,
+};
+
+/** The step has run once, and its result and its text stay. */
+async function assertKept(scene: Scene, id: string): Promise<void> {
+  assert.match(JSON.stringify((await scene.ends(id)).result), /"caught","half"/);
+  assert.deepEqual(await read(scene, id), [["answer", "text"], "completed"]);
+  assert.deepEqual((await scene.log(id)).filter((line) => /"answer".*returned/.test(line)), []);
+}
+
+/** Cancels a job when it has said "waiting", and retries it. */
+async function cancelAndRetry(scene: Scene, worker: Program, id: string): Promise<void> {
+  await waiting(worker, id);
   await scene.api("DELETE", `/job/${id}`);
-  return id;
+  await scene.ends(id, "cancelled");
+  await scene.api("POST", `/job/${id}/retry`);
 }
 
-/** The cases for a worker that stores late results. `warning` is what the job's log says of each. */
-function keeping(
-  how: string,
-  settings: Parameters<Scene["worker"]>[0],
-  warning?: RegExp,
-): typeof LATE_CASES {
-  /** The step has run once, and its result and its text stay. */
-  async function assertKept(scene: Scene, id: string): Promise<void> {
-    assert.match(JSON.stringify((await scene.ends(id)).result), /"caught","half"/);
-    assert.deepEqual(await read(scene, id), [["answer", "text"], "completed"]);
-    if (warning !== undefined) return await assertLogged(scene, id, warning);
-    const lines = await scene.log(id);
-    assert.deepEqual(lines.filter((line) => /"answer".*(returned|incomplete)/.test(line)), []);
-  }
-  const answer = step("answer", emit("text"), say("waiting"), caught(UNTIL_STOPPED), value("half"));
-
-  return {
-    async [`late: ${how}, a stop button keeps its text, even for a retry`](scene: Scene) {
-      await scene.worker(settings);
-      const id = await stopAnswer(scene);
-      assert.deepEqual(await read(scene, id), [["answer", "text"], "cancelled"]);
-      await scene.api("POST", `/job/${id}/retry`);
-      await assertKept(scene, id);
-    },
-
-    async [`late: ${how}, a deploy doesn't repeat a step that has emitted`](scene: Scene) {
-      const first = await scene.worker({ ...settings, stopMs: 1 });
-      const id = await scene.script([answer]);
-      await waiting(first, id);
-      first.signal("SIGTERM");
-      await scene.worker(settings);
-      await assertKept(scene, id);
-    },
-
-    async [`late: ${how}, a timeout doesn't repeat a step that has emitted`](scene: Scene) {
-      await scene.worker(settings);
-      const ids = [
-        await scene.script([answer], { timeout: "5s" }),
-        await scene.script([{ ...step("outer", answer), timeoutMs: 2_000 }]),
-      ];
-      for (const id of ids) await assertKept(scene, id);
-    },
+/** A step or a handler saves "half" after a cancellation. Its retry finds that only with `keepLate`. */
+async function assertSaving(scene: Scene, keepLate: boolean): Promise<void> {
+  const worker = await scene.worker();
+  const saving = (save: Action, reading: string) => {
+    const first = [say("waiting"), caught(UNTIL_STOPPED), caught(save), caught(save), FAIL];
+    return [...first.map((action) => ({ ...action, attempt: 1 })), { op: reading }];
   };
-}
-
-/** A step that has emitted saves "half" after a cancellation. `isKept`: its retry finds that. */
-async function assertSaving(scene: Scene, isKept: boolean, line?: RegExp): Promise<void> {
-  for (const [op, reading] of [["cursor", "current"], ["checkpoint", "context"]] as const) {
-    const save = caught({ op, value: "half" });
-    const fail = { op: "fail", name: "Flaky", message: "try again" };
-    const first = [emit("text"), caught(UNTIL_STOPPED), save, save, fail];
-    const actions = first.map((action) => ({ ...action, attempt: 1 }));
-    const id = await scene.script([step("answer", ...actions, { op: reading })]);
-    await read(scene, id, 1);
-    await scene.api("DELETE", `/job/${id}`);
-    await scene.ends(id, "cancelled");
-    await scene.api("POST", `/job/${id}/retry`);
-    const { result } = await scene.ends(id);
-    assert.equal(JSON.stringify(result).includes('"half"'), isKept, JSON.stringify(result));
-    const lines = (await scene.log(id)).filter((one) => one.includes(`saves a ${op} after it was`));
-    assert.deepEqual(lines.map((one) => line?.test(one)), line ? [true] : [], `${lines}`);
+  const inStep = (actions: Action[]) => [{ ...step("answer", ...actions), keepLate }];
+  const checkpoint = { op: "checkpoint", value: "half" };
+  const scripts = [
+    inStep(saving(cursor("half"), "current")),
+    inStep(saving(checkpoint, "context")),
+    saving({ ...checkpoint, keepLate }, "context"),
+  ];
+  for (const script of scripts) {
+    const id = await scene.script(script);
+    await cancelAndRetry(scene, worker, id);
+    const result = JSON.stringify((await scene.ends(id)).result);
+    assert.equal(result.includes('"half"'), keepLate, result);
+    const lines = (await scene.log(id)).filter((one) => /saves a .* so it is refused/.test(one));
+    assert.equal(lines.length, keepLate ? 0 : 1, `${lines}`);
   }
 }
 
 export const LATE_CASES: Record<string, (scene: Scene) => Promise<void>> = {
-  ...keeping("without the option", {}, WARNED),
-  ...keeping("with the option declined", { dropLateResults: false }),
+  async "late: a step that keeps its result keeps its text for a stop button, even for a retry"(
+    scene,
+  ) {
+    const worker = await scene.worker();
+    const id = await scene.script([KEPT_ANSWER]);
+    await cancelAndRetry(scene, worker, id);
+    await assertKept(scene, id);
+  },
 
-  async "late: with the option, only steps that haven't emitted outlast a deploy"(scene) {
-    const first = await scene.worker({ ...DROPPING, stopMs: 1 });
+  async "late: a timeout doesn't repeat a step that keeps its result"(scene) {
+    await scene.worker();
+    const ids = [
+      await scene.script([KEPT_ANSWER], { timeout: "5s" }),
+      await scene.script([{ ...KEPT_ANSWER, timeoutMs: 2_000 }]),
+      await scene.script([{ ...step("outer", KEPT_ANSWER), timeoutMs: 2_000 }]),
+    ];
+    for (const id of ids) await assertKept(scene, id);
+  },
+
+  async "late: a deploy repeats neither a payment that ignores it, nor a step that keeps its result"(
+    scene,
+  ) {
+    const first = await scene.worker({ stopMs: 1 });
+    const kept = await scene.script([KEPT_ANSWER]);
+    await waiting(first, kept);
+    // In asyncio, only a step with an undo isn't cancelled.
+    const undo = { name: scene.name("echo"), queue: scene.queue, payload: null };
+    const pay = step("pay", say("paying"), { op: "hear", text: "stopped" }, value("paid"));
+    const branches = [[{ ...pay, undo }], [step("answer", ...CUT_OFF, value("whole"))]];
+    const paid = await scene.script([{ op: "settled", branches }]);
+    await Promise.all([first.says(paid, "paying"), waiting(first, paid)]);
+    first.signal("SIGTERM");
+    const second = await scene.worker();
+    await assertKept(scene, kept);
+    assert.deepEqual((await scene.ends(paid)).result, [[[["paid"]], WHOLE]]);
+    assert.deepEqual(second.said(paid), []);
+  },
+
+  async "late: a deploy drops the results of steps that have heard of it"(scene) {
+    const first = await scene.worker({ stopMs: 1 });
     const end = [...CUT_OFF, value("whole")];
     const script = (action: Action) => scene.script([action]);
     const own = await script(step("answer", fresh(emit("half")), emit("text"), ...end));
@@ -147,29 +151,17 @@ export const LATE_CASES: Record<string, (scene: Scene) => Promise<void>> = {
     );
     assert.deepEqual((await scene.ends(inner)).result, [WHOLE]);
     assert.deepEqual((await scene.ends(around)).result, [[[], "whole"]]);
-    for (const id of [own, inner, around]) await assertLogged(scene, id, DROPPED);
-    await assertLogged(scene, own, /this try of the step fails$/);
-    await assertLogged(scene, around, /fails, but the steps inside it that are stored stay$/);
+    for (const id of [own, inner, around, silent]) await assertLogged(scene, id, DROPPED);
+    await assertLogged(scene, own, /this try of the step fails\. /);
+    await assertLogged(scene, around, /fails, but the steps inside it that are stored stay\. /);
     for (const id of [inner, around]) assert.deepEqual(await kept(scene, id), ["text"]);
-    assert.deepEqual((await scene.ends(silent)).result, [["caught", "whole"]]);
-    await assertLogged(scene, silent, STORED);
+    assert.deepEqual((await scene.ends(silent)).result, WHOLE);
   },
 
-  async "late: a replayed inner step that has emitted counts for the step around it"(scene) {
-    const worker = await scene.worker(DROPPING);
-    const fail = { op: "fail", name: "Flaky", message: "try again", attempt: 1 };
-    const cutOff = [say("waiting"), caught(UNTIL_STOPPED)];
-    const id = await scene.script([step("answer", step("inner", emit("text")), fail, ...cutOff)]);
-    await waiting(worker, id);
-    await scene.api("DELETE", `/job/${id}`);
-    await scene.ends(id, "cancelled");
-    await assertLogged(scene, id, DROPPED);
-  },
-
-  async "late: with the option, a cancelled answer is discarded, and a retry writes it anew"(
+  async "late: a cancelled answer is discarded, and a retry writes it anew"(
     scene,
   ) {
-    await scene.worker(DROPPING);
+    await scene.worker();
     const id = await scene.script([
       step("answer", emit("text"), ...CUT_OFF, value("whole")),
     ]);
@@ -183,7 +175,7 @@ export const LATE_CASES: Record<string, (scene: Scene) => Promise<void>> = {
   },
 
   async "late: a result that isn't stored is still undone"(scene) {
-    const worker = await scene.worker(DROPPING);
+    const worker = await scene.worker();
     const undo = { name: scene.name("script"), queue: scene.queue, payload: { do: [say("undo")] } };
     const answer = { ...step("answer", emit("text"), caught(UNTIL_STOPPED)), timeoutMs: 2_000 };
     const id = await scene.script([{ ...answer, undo, attempts: 1 }]);
@@ -195,7 +187,7 @@ export const LATE_CASES: Record<string, (scene: Scene) => Promise<void>> = {
   },
 
   async "late: a step that runs again after a dropped result has one undo, the latest"(scene) {
-    await scene.worker(DROPPING);
+    await scene.worker();
     const answer = (attempt: number, payload: string, ...actions: Action[]) => {
       const undo = { name: scene.name("echo"), queue: scene.queue, payload };
       return { ...step("answer", emit("text"), ...actions), undo, attempt };
@@ -215,11 +207,11 @@ export const LATE_CASES: Record<string, (scene: Scene) => Promise<void>> = {
     const [latest, ...others] = await undos();
     assert.deepEqual(others, []);
     assert.deepEqual((await scene.ends(latest!["childId"]!)).result, "whole");
-    await assertLogged(scene, id, /only its latest result is undone$/);
+    await assertLogged(scene, id, /only its latest result is undone\. /);
   },
 
-  async "late: with the option, a late submission is refused"(scene) {
-    await scene.worker(DROPPING);
+  async "late: a late submission is refused"(scene) {
+    await scene.worker();
     const submit = { op: "submit", name: scene.name("echo"), queue: scene.queue, payload: "half" };
     const answer = step("answer", emit("text"), caught(UNTIL_STOPPED), submit);
     const id = await scene.script([caught({ ...answer, timeoutMs: 2_000 })]);
@@ -227,23 +219,12 @@ export const LATE_CASES: Record<string, (scene: Scene) => Promise<void>> = {
     assert.deepEqual([result, submitted], [["caught"], []]);
   },
 
-  async "late: with the option, a late cursor or checkpoint is refused"(scene) {
-    await scene.worker(DROPPING);
-    await assertSaving(scene, false, /half an answer, so drop_?late_?results refuses it$/i);
-  },
+  "late: a late cursor or checkpoint is refused": (scene) => assertSaving(scene, false),
+  "late: a late cursor or checkpoint is stored if it asks for that": (scene) =>
+    assertSaving(scene, true),
 
-  async "late: without the option, the log warns of a late cursor or checkpoint"(scene) {
+  async "late: the attempt's timeout leaves no half answer"(scene) {
     await scene.worker();
-    await assertSaving(scene, true, /half an answer, but it is accepted.*drop_?late_?results/i);
-  },
-
-  async "late: with the option declined, a late cursor or checkpoint is stored"(scene) {
-    await scene.worker({ dropLateResults: false });
-    await assertSaving(scene, true);
-  },
-
-  async "late: with the option, the attempt's timeout leaves no half answer"(scene) {
-    await scene.worker(DROPPING);
     const answer = step("answer", emit("text"), ...CUT_OFF, value("whole"));
     const options = { timeout: "5s" };
     const ids = [
@@ -257,8 +238,8 @@ export const LATE_CASES: Record<string, (scene: Scene) => Promise<void>> = {
     }
   },
 
-  async "late: with the option, a step's timeout fails a try with chunks, also inner ones"(scene) {
-    await scene.worker(DROPPING);
+  async "late: a step's timeout fails a try with chunks, also inner ones"(scene) {
+    await scene.worker();
     const answer = step("answer", emit("text"), caught(UNTIL_STOPPED));
     const limits = { timeoutMs: 2_000, attempts: 2 };
     const ids = [
@@ -270,24 +251,6 @@ export const LATE_CASES: Record<string, (scene: Scene) => Promise<void>> = {
       const events = await read(scene, id);
       assert.equal(events.filter((event) => Array.isArray(event)).length, 2, `${events}`);
       assert.deepEqual(await kept(scene, id), []);
-    }
-  },
-
-  async "late: the log names an inner step that returns after the timeout of the step around it"(
-    scene,
-  ) {
-    await scene.worker();
-    const answer = step("answer", caught(UNTIL_STOPPED), value("half"));
-    const limited = (...actions: Action[]) => ({ ...step("outer", ...actions), timeoutMs: 2_000 });
-    const ids = [
-      await scene.script([limited(emit("thinking"), answer)]),
-      await scene.script([{ ...limited(emit("thinking"), answer), attempts: 2 }]),
-      await scene.script([limited(answer)]),
-      await scene.script([limited(step("between", answer))]),
-    ];
-    for (const id of ids) {
-      assert.match(JSON.stringify((await scene.ends(id)).result), /half/);
-      await assertLogged(scene, id, STORED);
     }
   },
 };

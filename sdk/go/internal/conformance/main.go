@@ -22,9 +22,8 @@ type settings struct {
 	Options, Collect bool
 	LeaseMs, StopMs  milliseconds
 
-	Defaults        string
-	NotStrict       bool
-	DropLateResults *bool
+	Defaults  string
+	NotStrict bool
 }
 
 type milliseconds int64
@@ -110,9 +109,7 @@ func runWorker(client *orrery.Client, s settings) error {
 	var err error
 	worker, err = orrery.NewWorker(client, orrery.WorkerOptions{
 		URLs: s.URLs, Queues: s.Queues, Concurrency: s.Concurrency, Lease: s.LeaseMs.duration(), Handlers: handlers,
-		Defaults:          s.Defaults,
-		DropLateResults:   s.DropLateResults != nil && *s.DropLateResults,
-		NoDropLateResults: s.DropLateResults != nil && !*s.DropLateResults,
+		Defaults: s.Defaults,
 	})
 	if err != nil {
 		return err

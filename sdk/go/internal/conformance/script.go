@@ -40,6 +40,7 @@ type action struct {
 	Kind, As, Signal string
 	UntilMs          int64
 	TimeoutMs        milliseconds
+	KeepLate         bool
 	Detached         bool
 	Items            []json.RawMessage
 	Concurrency      int
@@ -119,6 +120,9 @@ func (in interpreter) perform(ctx context.Context, a action) (any, error) {
 	case "setConcurrency":
 		return nil, worker.SetConcurrency(a.Concurrency)
 	case "checkpoint":
+		if a.KeepLate {
+			ctx = context.WithoutCancel(ctx)
+		}
 		return nil, orrery.Checkpoint(ctx, a.Value)
 	case "sleep":
 		select {
@@ -154,7 +158,7 @@ func (in interpreter) perform(ctx context.Context, a action) (any, error) {
 		a.Sends.addTo(options, a.UniqueKey)
 		return anyJob{Name: a.Name}.SubmitOnCompletion(ctx, a.Payload, options)
 	case "step":
-		options := orrery.StepOptions[[]any]{Key: a.key(), Timeout: a.TimeoutMs.duration()}
+		options := orrery.StepOptions[[]any]{Key: a.key(), Timeout: a.TimeoutMs.duration(), KeepLateResult: a.KeepLate}
 		if a.Attempts > 0 {
 			options.Retry = &orrery.Retry{Attempts: a.Attempts, On: a.On, Backoff: "fixed", Base: 50 * time.Millisecond}
 		}

@@ -101,7 +101,6 @@ func TestAnInterruptedWorkersChunksAreTakenBack(t *testing.T) {
 
 func TestATimeoutInsideAStepThatEmitsIsLogged(t *testing.T) {
 	s := newScene(t)
-	s.options.DropLateResults = true
 	s.start(func(ctx context.Context) (string, error) {
 		for _, name := range []string{"whole", "half"} {
 			if _, err := orrery.Step(ctx, name, func(ctx context.Context) (string, error) {
@@ -130,7 +129,7 @@ func TestATimeoutInsideAStepThatEmitsIsLogged(t *testing.T) {
 
 // startLateAnswer starts a job whose step emits its count, and then that count negated. The first
 // lateTries tries do the latter and return only when the job's timeout has stored a try as failed.
-func (s *scene) startLateAnswer(lateTries int) {
+func (s *scene) startLateAnswer(lateTries int, keeps bool) {
 	s.options.Timeout = 2 * time.Second
 	hasFailed := func(e orrery.TimelineEntry) bool { return e.Error != nil }
 	s.start(func(ctx context.Context) (string, error) {
@@ -145,14 +144,14 @@ func (s *scene) startLateAnswer(lateTries int) {
 			}
 			_ = orrery.Emit(ctx, -count)
 			return fmt.Sprint(count), nil
-		}, &orrery.StepOptions[string]{Retry: quickly(3)})
+		}, &orrery.StepOptions[string]{Retry: quickly(3), KeepLateResult: keeps})
 	})
 }
 
 // The job's timeout stores the try as failed, and its result then counts as that of the next one.
 func TestAResultInTheGracePeriodKeepsAllItsChunks(t *testing.T) {
 	s := newScene(t)
-	s.startLateAnswer(3)
+	s.startLateAnswer(3, true)
 	chunks := s.streamed(nil)
 	stored := must(s.job.Result(t.Context()))
 	equal(t, chunks, "answer="+stored+", answer=-"+stored)
@@ -161,8 +160,7 @@ func TestAResultInTheGracePeriodKeepsAllItsChunks(t *testing.T) {
 // The job's timeout stores the try as failed, and its result doesn't take the place of that failure.
 func TestAResultInTheGracePeriodIsDroppedWithItsChunks(t *testing.T) {
 	s := newScene(t)
-	s.options.DropLateResults = true
-	s.startLateAnswer(1)
+	s.startLateAnswer(1, false)
 	chunks := s.streamed(nil)
 	stored := must(s.job.Result(t.Context()))
 	equal(t, stored != "1", true)

@@ -57,10 +57,7 @@ _OPTIONS: dict[str, dict[str, Any]] = {
         "action": argparse.BooleanOptionalAction,
         "help": "each stored step restarts the default timeout",
     },
-    "drop_late_results": {
-        "action": argparse.BooleanOptionalAction,
-        "help": "drops what a step that has emitted returns after it was told to stop",
-    },
+    "drop_late_results": {"action": "store_const", "const": True, "help": "has no effect"},
     "timezone": {"metavar": "ZONE", "help": "of schedules that name none (default: UTC)"},
     "name": {"help": "the application's name in the list of workers"},
     "lease": {

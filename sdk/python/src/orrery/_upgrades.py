@@ -9,6 +9,10 @@ from collections.abc import Callable
 UPGRADE_PAGE = "docs/upgrades.md"
 HELD_WORKFLOWS_PAGE = f"{UPGRADE_PAGE}#workflows-that-were-not-strict"
 STRICT_RULE = f"True or be left out, because every handler is strict: see {HELD_WORKFLOWS_PAGE}"
+LATE_RESULTS_RULE = (
+    "True or be left out. Give a step whose late result must stay the option keep_late_result:"
+    f" see {UPGRADE_PAGE}"
+)
 
 
 def refuse_compat_variable() -> None:
@@ -18,6 +22,11 @@ def refuse_compat_variable() -> None:
             f" selected. Adapt your programs as {UPGRADE_PAGE} describes, and then remove the"
             " variable"
         )
+
+
+def check_drop_late_results(drops: object) -> None:
+    if drops not in (None, True):
+        raise ValueError(f"drop_late_results must be {LATE_RESULTS_RULE}")
 
 
 def check_strict(strict: object) -> None:

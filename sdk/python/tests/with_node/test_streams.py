@@ -264,14 +264,6 @@ def test_the_log_warns_of_a_step_that_resumes(shared_rig: Rig, effects: Effects)
     assert log_of(job).count('the step "export" emits, and may resume from its cursor') == 1
 
 
-@pytest.fixture
-def drop_late_results(shared_rig: Rig, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Sets that option for one test, on the worker or the test node that all tests share."""
-    rig = shared_rig
-    defaults = rig.node._jobs.defaults if isinstance(rig, TestNodeRig) else rig.worker._defaults
-    monkeypatch.setitem(vars(defaults), "drop_late_results", True)
-
-
 def test_a_late_result_has_all_its_chunks(shared_rig: Rig) -> None:
     def run(ctx: orrery.Context, _: None) -> None:
         def answer() -> None:
@@ -279,14 +271,12 @@ def test_a_late_result_has_all_its_chunks(shared_rig: Rig) -> None:
             with pytest.raises(orrery.Stopped):
                 ctx.emit("late")
 
-        ctx.step("answer", answer, timeout="1ms")
+        ctx.step("answer", answer, timeout="1ms", keep_late_result=True)
 
     job = shared_rig.start_def(run)
     assert told(job.stream()) == [("answer", "late"), "completed"]
-    assert "may be half an answer, but it is stored" in log_of(job)
 
 
-@pytest.mark.usefixtures("drop_late_results")
 def test_a_late_result_fails_a_step_whose_first_chunk_is_late_too(shared_rig: Rig) -> None:
     def run(ctx: orrery.Context, _: None) -> None:
         def answer() -> None:
@@ -305,10 +295,9 @@ def test_a_late_result_fails_a_step_whose_first_chunk_is_late_too(shared_rig: Ri
         ("next", "next"),
         "completed",
     ]
-    assert 'the step "answer" has emitted, and returned after it was told to stop' in log_of(job)
+    assert 'the step "answer" returned after it was told to stop' in log_of(job)
 
 
-@pytest.mark.usefixtures("drop_late_results")
 def test_a_replayed_inner_step_has_emitted_for_its_outer_step(shared_rig: Rig) -> None:
     def run(ctx: orrery.Context, _: None) -> None:
         def answer() -> None:
@@ -328,11 +317,8 @@ def test_a_replayed_inner_step_has_emitted_for_its_outer_step(shared_rig: Rig) -
 @pytest.mark.parametrize("has_undo", [False, True])
 @pytest.mark.parametrize("drops", [False, True])
 def test_a_step_that_swallows_the_cancellation_of_its_group_has_a_late_result(
-    shared_rig: Rig, request: pytest.FixtureRequest, has_undo: bool, drops: bool
+    shared_rig: Rig, has_undo: bool, drops: bool
 ) -> None:
-    if drops:
-        request.getfixturevalue("drop_late_results")
-
     async def run(ctx: orrery.AsyncContext, _: None) -> str:
         has_emitted = asyncio.Event()
 
@@ -347,7 +333,7 @@ def test_a_step_that_swallows_the_cancellation_of_its_group_has_a_late_result(
 
         async def reply() -> str:
             undo = "record" if has_undo else None
-            return await ctx.step("answer", answer, undo=undo)
+            return await ctx.step("answer", answer, undo=undo, keep_late_result=not drops)
 
         async with asyncio.TaskGroup() as group:  # type: ignore[attr-defined,unused-ignore]
             task = group.create_task(reply())
@@ -360,7 +346,7 @@ def test_a_step_that_swallows_the_cancellation_of_its_group_has_a_late_result(
     assert result_of(job) == ("whole" if drops else "half")
     again = ["discard answer", ("answer", 2)] if drops else []
     assert told(job.stream()) == [("answer", 1), *again, "completed"]
-    assert "drop_late_results" in log_of(job)
+    assert ("so it is dropped" in log_of(job)) is drops
 
 
 @pytest.mark.parametrize("is_own", [False, True])

@@ -33,7 +33,6 @@ interface Settings {
   readonly stopMs: number;
   readonly defaults?: "0.10";
   readonly notStrict?: boolean;
-  readonly dropLateResults?: boolean;
   readonly options?: boolean;
   readonly collect?: boolean;
 }
@@ -45,6 +44,7 @@ interface Action extends Submission {
   readonly attempts?: number;
   readonly on?: readonly string[];
   readonly fresh?: boolean;
+  readonly keepLate?: boolean;
   readonly keylessSignals?: boolean;
   readonly value: unknown;
   readonly text: string;
@@ -130,8 +130,11 @@ function say({ jobId, attempt, fence }: HandlerContext, text: string): void {
   writeSync(1, `${JSON.stringify({ event: "say", text, jobId, attempt, fence })}\n`);
 }
 
+/** Only an action that listens reads the signal. */
+type Stop = () => AbortSignal;
+
 function runScript(ctx: HandlerContext, script: Pick<Action, "do">): Promise<unknown[]> {
-  const all = async (actions: readonly Action[], signal: AbortSignal): Promise<unknown[]> => {
+  const all = async (actions: readonly Action[], signal: Stop): Promise<unknown[]> => {
     const values = [];
     const isResumed = actions.some(({ fresh }) => fresh) && ctx.lastCheckpoint !== null;
     for (const action of actions) {
@@ -144,7 +147,7 @@ function runScript(ctx: HandlerContext, script: Pick<Action, "do">): Promise<unk
     }
     return values;
   };
-  return all(script.do, ctx.signal);
+  return all(script.do, () => ctx.signal);
 }
 
 function wait(ctx: HandlerContext, action: Action): Promise<unknown> {
@@ -202,8 +205,8 @@ async function perform(
   ctx: HandlerContext,
   action: Action,
   { all, signal }: {
-    all: (actions: readonly Action[], signal?: AbortSignal) => Promise<unknown[]>;
-    signal: AbortSignal;
+    all: (actions: readonly Action[], signal?: Stop) => Promise<unknown[]>;
+    signal: Stop;
   },
 ): Promise<unknown> {
   switch (action.op) {
@@ -245,10 +248,10 @@ async function perform(
       worker.setConcurrency(action.concurrency!);
       break;
     case "checkpoint":
-      await ctx.checkpoint(action.value);
+      await ctx.checkpoint(action.value, { keepLate: action.keepLate });
       break;
     case "sleep":
-      await sleep(action.ms, undefined, { signal }).catch((error) => {
+      await sleep(action.ms, undefined, { signal: signal() }).catch((error) => {
         say(ctx, "stopped");
         throw error;
       });
@@ -278,8 +281,9 @@ async function perform(
       const undo = action.undo && { ...action.undo, payload: () => action.undo!.payload };
       const { key, timeoutMs: timeout, attempts, on = [] } = action;
       const retry = attempts ? { attempts, on, backoff: "fixed", base: 50 } as const : undefined;
-      const run = () => all(action.do, ctx.currentStep().signal);
-      return await ctx.step(action.name, run, { undo, timeout, retry, ...(key && { key }) });
+      const run = () => all(action.do, () => ctx.currentStep().signal);
+      const options = { undo, timeout, retry, keepLateResult: action.keepLate };
+      return await ctx.step(action.name, run, { ...options, ...(key && { key }) });
     }
     case "current": {
       const { idempotencyKey, cursor } = ctx.currentStep();
@@ -402,7 +406,6 @@ async function work(settings: Settings): Promise<void> {
     concurrency,
     lease: leaseMs,
     defaults: settings.defaults,
-    dropLateResults: settings.dropLateResults,
   });
   process.once("SIGTERM", () => worker.stop({ timeout: stopMs }).then(() => process.exit(0)));
   await worker.start();

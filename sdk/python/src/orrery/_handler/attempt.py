@@ -31,14 +31,12 @@ from .._values.json_text import to_text
 from .._values.parsing import parse
 from .._values.sets import keep_hash_order
 from .atomic_blocks import AtomicBlocks
-from .defaults import NO_DEFAULTS, Defaults
 from .definition import Handler
 from .hooks import NO_HOOKS, Hooks
 from .lists import with_list
 from .replay.checkpoints import Checkpoints
 from .replay.guard import ReplayGuard, Work
 from .replay.step_errors import StepErrors
-from .replay.step_runs import StepRuns
 from .replay.steps import Steps
 from .replay.submit_calls import SubmitCalls
 from .replay.waits import Waits
@@ -81,9 +79,7 @@ class Attempt:
         handler: Handler[Any, Any],
         data: Mapping[str, Any],
         hooks: Hooks = NO_HOOKS,
-        defaults: Defaults = NO_DEFAULTS,
     ) -> None:
-        self.drops_late_results = defaults.drop_late_results
         self.is_trial = "isTrial" in data
         """It only replays, and stops before any new work."""
         self.began_at = time.monotonic()
@@ -98,6 +94,10 @@ class Attempt:
         self.cancel_at = math.inf
         """When the worker stops it for its job's `cancel_after`."""
         self.stop_report: dict[str, Any] | None = None
+        self.has_heard_stop = False
+        """Its code outside of steps has learnt of that, if only by the error of a step."""
+        self.has_read_stop = False
+        """That code has asked for it, and may have told any step, as from a pool's thread."""
         self.is_past_deadline = False
         """It was stopped because its job's `cancel_after` has run out."""
         self._is_left_running = False
@@ -187,10 +187,6 @@ class Attempt:
     @property
     def step_errors(self) -> StepErrors:
         return self.steps.errors
-
-    @property
-    def step_runs(self) -> StepRuns:
-        return self.steps.runs
 
     @property
     def checkpoints(self) -> Checkpoints:
@@ -545,12 +541,25 @@ class Attempt:
         if self.is_suspended:
             raise asyncio.CancelledError if self.handler.is_async else Suspended
 
+    def read_stop(self) -> bool:
+        """`is_stopped`, for the handler's code."""
+        if not self.is_stopped:
+            return False
+        if (step := current_step.get()) is not None:
+            step.has_heard_stop = True
+        elif self.stop_report is not None:
+            self.has_read_stop = True
+        return True
+
     def raise_if_stopped(self) -> None:
         self.raise_if_suspended()
+        if not self.is_stopped:
+            return
+        step = current_step.get()
+        (step or self).has_heard_stop = True
         if self.stop_report is not None:
             raise Stopped(PAST_DEADLINE if self.is_past_deadline else self.stop_report["kind"])
-        if self.is_stopped:
-            raise Stopped("postponed" if current_step.get() is None else "the step has timed out")
+        raise Stopped("postponed" if step is None else "the step has timed out")
 
     def notify(self, fields: dict[str, Any]) -> None:
         """Sends a report whose verdict nobody waits for."""

@@ -15,8 +15,6 @@ NO_TIMEOUT = "none"
 class Defaults:
     timeout: Duration = NO_TIMEOUT
     steps_restart_timeout: bool = False
-    drop_late_results: bool | None = None
-    """With `None`, such results are stored with a warning."""
 
     def with_timeout(self, declaration: Mapping[str, Any]) -> dict[str, Any]:
         """Returns a handler's declaration with the timeout that applies to it, if any does."""
@@ -26,9 +24,6 @@ class Defaults:
         elif self.timeout != NO_TIMEOUT:
             filled.setdefault("timeout", f"{milliseconds(self.timeout, 'timeout')}ms")
         return filled
-
-
-NO_DEFAULTS = Defaults()
 
 
 def default_timeout_advice(steps_restart_it: bool) -> str:
@@ -56,7 +51,6 @@ def defaults_of(
     *,
     timeout: Duration | None,
     steps_restart_timeout: bool | None,
-    drop_late_results: bool | None,
 ) -> Defaults:
     """The name `"0.10"` stands for ten minutes that steps restart. The other arguments win."""
     if rule := defaults_rule(name):
@@ -67,4 +61,4 @@ def defaults_of(
         steps_restart_timeout = name is not None
     if timeout != NO_TIMEOUT and milliseconds(timeout, "timeout") <= 0:
         raise ValueError(f'timeout must be above zero, or "none", not {timeout}')
-    return Defaults(timeout, steps_restart_timeout, drop_late_results)
+    return Defaults(timeout, steps_restart_timeout)

@@ -62,6 +62,7 @@ async def run_async(attempt: Attempt) -> None:
     def cancel() -> None:
         task.cancel(PAST_DEADLINE if attempt.is_past_deadline else None)
         ctx._close()
+        ctx._note_cancellation()
         ctx._stop_outlasting_steps()
 
     def on_stop() -> None:

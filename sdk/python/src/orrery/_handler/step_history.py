@@ -89,6 +89,7 @@ class Step:
     retry: RetryPolicy | None = None
     undo: UndoCall | None = None
     timeout_seconds: float = math.inf
+    keeps_late_result: bool = False
     deadline: float = math.inf
     """When its running try is told to stop, by `time.monotonic`."""
     run: StepTry | None = None
@@ -100,9 +101,9 @@ class Step:
     has_chunks: bool = False
     """This try has emitted, or a step inside it has, perhaps in an earlier attempt."""
     stop: BaseException | None = None
-    """What had told this try to stop when its function returned."""
-    has_saved_late: bool = False
-    """The log says that this try has saved or submitted something after it was told to stop."""
+    """What may have cut this try short before its function returned."""
+    has_heard_stop: bool = False
+    """This try's code has learnt that it was told to stop."""
     is_given_up: bool = False
     """Its caller's task was cancelled, and has passed that on, so it won't take the result."""
     cursor: str = "null"

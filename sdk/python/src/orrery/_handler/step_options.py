@@ -35,6 +35,7 @@ class StepOptions(TypedDict, total=False):
     undo: Named | str | Undo | None
     key: Key | None
     timeout: Duration | None
+    keep_late_result: bool | None
 
 
 @dataclass(frozen=True)
@@ -47,6 +48,7 @@ class StepWith:
     retry: Retry | None = None
     timeout: Duration | None = None
     undo: Named | str | Undo | None = None
+    keep_late_result: bool | None = None
 
 
 def name_and_options(
@@ -123,6 +125,8 @@ def _is_for_decorator(function: Callable[..., Any], key: str, value: object) -> 
 def _looks_like_option(key: str, value: object) -> bool:
     if key in ("key", "timeout"):
         return False  # Any value may be meant for the function.
+    if key == "keep_late_result":
+        return True
     if key == "undo":
         return isinstance(value, Handler | str) or (isinstance(value, Mapping) and "name" in value)
     return isinstance(value, Mapping) and (not value or any(rule in value for rule in RETRY_RULES))

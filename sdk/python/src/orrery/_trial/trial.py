@@ -13,7 +13,6 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from .._handler.attempt import Attempt
-from .._handler.defaults import Defaults
 from .._handler.definition import Handler
 from .._handler.hooks import Hooks
 from .._handler.replay.warnings import REPLAY_WARNING
@@ -45,7 +44,6 @@ class Trial:
         handlers: Mapping[str, Handler[Any, Any]],
         hooks: Hooks,
         *,
-        defaults: Defaults,
         slots: int,
         timeout: Duration,
     ) -> None:
@@ -53,7 +51,6 @@ class Trial:
         if self._seconds <= 0:
             raise ValueError(f"the timeout of a trial replay must be above 0, not {timeout}")
         self.lock = threading.RLock()
-        self._defaults = defaults
         self._changed = threading.Condition(self.lock)
         self._source = source
         self._handlers = handlers
@@ -131,7 +128,7 @@ class Trial:
         replay.timer = attempt.start_timer(deadline)
 
     def _start(self, handler: Handler[Any, Any], data: dict[str, Any]) -> None:
-        attempt = Attempt(self, handler, data | {"isTrial": True}, self._hooks, self._defaults)
+        attempt = Attempt(self, handler, data | {"isTrial": True}, self._hooks)
         with self.lock:
             self._wait_until(lambda: len(self._running) < self._slots)
             self._running[attempt.token] = _Replay(attempt)

@@ -40,7 +40,6 @@ from multiprocessing.connection import Connection
 from typing import Any
 
 from .._handler.attempt import Attempt
-from .._handler.defaults import Defaults
 from .._handler.definition import Handler
 from .._handler.events import announce, has_news
 from .._handler.hooks import Hooks
@@ -65,14 +64,12 @@ class Child:
         link: socket.socket,
         handlers: Mapping[str, Handler[Any, Any]],
         hooks: Hooks,
-        defaults: Defaults,
     ) -> None:
         self.lock = threading.RLock()
         link.setblocking(True)  # The application may have set a default timeout.
         self._worker = Connection(link.detach())
         self._handlers = handlers
         self._hooks = hooks
-        self._defaults = defaults
         self._attempt: Attempt | None = None
         self._orders: queue.SimpleQueue[Message] = queue.SimpleQueue()
         self._numbers = itertools.count(1)
@@ -197,7 +194,7 @@ class Child:
             if self._attempt is not None:
                 self._attempt.release()
             self._attempt = Attempt(
-                self, self._handlers[data["name"]], data, self._hooks, self._defaults
+                self, self._handlers[data["name"]], data, self._hooks
             )
             if kind == "run":
                 self._orders.put((kind, self._attempt))

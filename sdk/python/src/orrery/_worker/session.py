@@ -16,7 +16,6 @@ from typing import Any, NamedTuple
 
 from .._errors import JobError, OrreryError, RefusedError, UnreachableError
 from .._handler.attempt import PAST_DEADLINE, SHUTDOWN_GRACE_SECONDS_MAX, Attempt
-from .._handler.defaults import Defaults
 from .._handler.definition import Handler
 from .._handler.events import log_interruption, log_uncalled_listeners
 from .._handler.hooks import Hooks
@@ -65,12 +64,10 @@ class Session:
         handlers: Mapping[str, Handler[Any, Any]],
         hooks: Hooks,
         start_runners: Callable[[Session], Runners],
-        defaults: Defaults,
         on_refusal: Callable[[OrreryError], None],
         is_paused: bool = False,
     ) -> None:
         """`on_refusal` hears of a node that refuses the worker after its start, or is too old."""
-        self._defaults = defaults
         self._on_refusal = on_refusal
         self._has_told_refusal = False
         self._is_accepted = False
@@ -421,7 +418,7 @@ class Session:
                 self._queue_warnings.note(handler, data)
                 if self._default_timeouts.get(handler.name) == f"{data.get('timeoutMs')}ms":
                     data["hasDefaultTimeout"] = True
-                attempt = Attempt(self, handler, data, self._hooks, self._defaults)
+                attempt = Attempt(self, handler, data, self._hooks)
                 self._held[attempt.token] = self._running[attempt.token] = attempt
                 if "cancelInMs" in data and attempt.hooks.on_failed and not self._knows_deadlines:
                     self._knows_deadlines = True

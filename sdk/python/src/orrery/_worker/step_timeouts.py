@@ -18,7 +18,8 @@ from typing import NamedTuple
 
 from .._errors import Stopped
 from .._handler.attempt import Attempt, current_attempt
-from .._handler.replay.step_runs import call_function, timeout_error
+from .._handler.replay.late_results import timeout_error
+from .._handler.replay.step_runs import call_function
 from .._handler.step_history import Step, current_step
 from .._protocol.failure import failure_report
 
@@ -66,6 +67,7 @@ def _interrupt(_: int, frame: FrameType | None) -> None:
         return
     if step.seconds_left + attempt.handler.grace_seconds <= 0:
         step.is_interrupted = True  # Its `finally` blocks may take their time.
+        step.has_heard_stop = True
         raise Stopped("the step has timed out")
 
 

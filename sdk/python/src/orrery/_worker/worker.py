@@ -29,7 +29,7 @@ from .._protocol.tls import TlsSettings, context_of, worker_tls
 from .._trial.report import ReplayReport
 from .._trial.source import Source
 from .._trial.trial import Trial
-from .._upgrades import check_strict, refuse_compat_variable, refusing_unknown_keywords
+from .._upgrades import check_drop_late_results, check_strict, refuse_compat_variable, refusing_unknown_keywords
 from .._values.durations import Duration, milliseconds
 from .._version import SDK_NAME
 from .after_fork import repairs_after_fork
@@ -71,8 +71,7 @@ class Worker:
         strict: has no effect, and can only be `True`: every handler is strict.
         timeout: the default of the handlers' `timeout`, or `"none"`.
         steps_restart_timeout: each stored step restarts that default timeout.
-        drop_late_results: drops what a step that has emitted returns after it was told to
-            stop. If it isn't set, that result is stored with a warning.
+        drop_late_results: has no effect, and can only be `True`.
         timezone: of the handlers' schedules that name none. Default: UTC.
         queues: takes jobs only from these. Default: from all that the key allows.
         name: the application's name in the list of workers.
@@ -114,6 +113,7 @@ class Worker:
     ) -> None:
         refuse_compat_variable()
         check_strict(strict)
+        check_drop_late_results(drop_late_results)
         self._handlers = by_name(handlers)
         if not self._handlers:
             raise ValueError("a worker needs at least one handler")
@@ -132,9 +132,7 @@ class Worker:
             defaults,
             timeout=timeout,
             steps_restart_timeout=steps_restart_timeout,
-            drop_late_results=drop_late_results,
         )
-        self._defaults = options
         self._processes = processes
         self._jobs_per_process = max_jobs_per_process
         self._middleware = list(middleware)
@@ -258,7 +256,6 @@ class Worker:
                 self._handlers,
                 hooks,
                 start_runners,
-                self._defaults,
                 self._break_down,
                 self._is_paused,
             )
@@ -330,7 +327,6 @@ class Worker:
                 source,
                 self._handlers,
                 hooks,
-                defaults=self._defaults,
                 slots=slots,
                 timeout=timeout,
             )
@@ -353,7 +349,7 @@ class Worker:
     def _serve_if_spawned(self, hooks: Hooks) -> None:
         if (link := link_to_worker(self._handlers)) is not None:
             logger.disabled, self._is_child = False, True
-            run_and_exit(Child(link, self._handlers, hooks, self._defaults).serve)
+            run_and_exit(Child(link, self._handlers, hooks).serve)
 
     def _child_main(self, hooks: Hooks) -> Callable[[socket.socket], None]:
         if self._start_method == "spawn":
@@ -368,7 +364,7 @@ class Worker:
         def serve(link: socket.socket) -> None:
             self._is_child = True
             repair()
-            Child(link, self._handlers, hooks, self._defaults).serve()
+            Child(link, self._handlers, hooks).serve()
 
         return serve
 

@@ -23,7 +23,7 @@ from .._protocol.http import urls_of
 from .._protocol.options import RETRY_RULES, for_api
 from .._protocol.task_settings import CHOICES, Submission
 from .._tasks.discovery import load_middleware
-from .._upgrades import STRICT_RULE, UPGRADE_PAGE
+from .._upgrades import LATE_RESULTS_RULE, STRICT_RULE, UPGRADE_PAGE
 from .._values.durations import milliseconds
 
 _own_declarations: weakref.WeakKeyDictionary[Handler[Any, Any], Any] = weakref.WeakKeyDictionary()
@@ -112,7 +112,7 @@ _WORKER: dict[str, Rule] = {
     "DEFAULTS": defaults_rule,
     "STRICT": lambda value: None if value is True else STRICT_RULE,
     "STEPS_RESTART_TIMEOUT": _flag,
-    "DROP_LATE_RESULTS": _flag,
+    "DROP_LATE_RESULTS": lambda value: None if value is True else LATE_RESULTS_RULE,
     "TIMEZONE": _zone,
 }
 _RULES: dict[str, Rule] = {

@@ -47,7 +47,7 @@ class TaskHandler(Handler[Any, Any]):
             return normalize_json(self._call(result))
         except _FAILURES as error:
             with contextlib.suppress(ReportRefusedError, Stopped):
-                ctx.checkpoint(with_error(ctx.last_checkpoint, ctx.attempt, error))
+                ctx.checkpoint(with_error(ctx.last_checkpoint, ctx.attempt, error), keep_late=True)
             raise
 
     async def _run_async(self, ctx: AsyncContext, payload: Any) -> Any:
@@ -57,7 +57,7 @@ class TaskHandler(Handler[Any, Any]):
             return normalize_json(await self._call(result))
         except _FAILURES as error:
             with contextlib.suppress(ReportRefusedError, Stopped):
-                await ctx.checkpoint(with_error(ctx.last_checkpoint, ctx.attempt, error))
+                await ctx.checkpoint(with_error(ctx.last_checkpoint, ctx.attempt, error), keep_late=True)
             raise
 
     def _write_result(self, result: object) -> object:
@@ -96,7 +96,7 @@ class FinishedSignal(Middleware):
         self._send(ctx, TaskResultStatus("SUCCESSFUL"), _return_value=result)
 
     def on_failed(self, ctx: BaseContext, error: BaseException) -> None:
-        errors = noted_errors(with_error(ctx.last_checkpoint, ctx.attempt, error))
+        errors = noted_errors(with_error(ctx.last_checkpoint, ctx.attempt, error), keep_late=True)
         stack = error.__traceback__
         try:
             raise error  # Receivers find it in `sys.exc_info()`.

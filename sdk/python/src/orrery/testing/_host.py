@@ -70,7 +70,7 @@ class Host:
         job.history.settle(job.agenda.now_ms, takes_signals=job.is_suspended)
         job.fence += 1
         data = attempt_data(job, handler, jobs.defaults)
-        self.attempt = job.attempt = Attempt(self, handler, data, hooks, jobs.defaults)
+        self.attempt = job.attempt = Attempt(self, handler, data, hooks)
         job.state, job.started_ms, job.is_suspended = "running", job.agenda.now_ms, False
         job.agenda.running.add(job)
         if "timeoutMs" in data:

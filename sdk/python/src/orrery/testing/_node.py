@@ -17,7 +17,7 @@ from .._tasks.task import Submitter
 from .._trial.report import ReplayReport
 from .._trial.source import Source
 from .._trial.trial import Trial
-from .._upgrades import check_strict, refuse_compat_variable, refusing_unknown_keywords
+from .._upgrades import check_drop_late_results, check_strict, refuse_compat_variable, refusing_unknown_keywords
 from .._values.durations import Duration, milliseconds, with_time_zone
 from .._worker.opentelemetry import opentelemetry_middleware
 from ._api import Api, ApiClient, AsyncApiClient
@@ -71,13 +71,13 @@ class TestNode:
     ) -> None:
         refuse_compat_variable()
         check_strict(strict)
+        check_drop_late_results(drop_late_results)
         self._jobs = Jobs(None if now is None else _ms_of(now))
         self._jobs.prepare = self._prepare
         self._jobs.defaults = defaults_of(
             defaults,
             timeout=timeout,
             steps_restart_timeout=steps_restart_timeout,
-            drop_late_results=drop_late_results,
         )
         self._jobs.progress_resets_postponements = bool(progress_resets_postponements)
         self._hooks = hooks_of([*opentelemetry_middleware(), *middleware])
@@ -144,9 +144,7 @@ class TestNode:
     ) -> ReplayReport:
         """Tries other code on the jobs that wait, as `Worker.replay` does."""
         source, code = Source([self.client]), by_name(handlers)
-        trial = Trial(
-            source, code, self._hooks, defaults=self._jobs.defaults, slots=1, timeout=timeout
-        )
+        trial = Trial(source, code, self._hooks, slots=1, timeout=timeout)
         return trial.run(InTestThread())
 
     def submitted(self, job: Named | None = None) -> list[SubmittedJob]:

@@ -34,6 +34,7 @@ from ..attempt import Attempt
 from ..definition import Handler
 from ..replay.guard import Work
 from ..replay.step_runs import call_function
+from ..replay.late_results import cancellations
 from ..step_history import Step, Wait
 from ..step_options import StepOptions, StepWith, Undo, undo_of_call
 from ..wait_calls import ChildOptions, WaitCall
@@ -60,6 +61,8 @@ class AsyncContext(BaseContext):
         self._closed = False
         self._outlasting: list[Step] = []
         """The steps whose cancellation was put off, because the job is postponed."""
+        self._calling: dict[Step, asyncio.Task[Any] | None] = {}
+        """The steps whose functions are being awaited, and by which tasks."""
 
     @overload
     async def step(
@@ -184,9 +187,13 @@ class AsyncContext(BaseContext):
         """
         return _Room(self._attempt.steps.stream.emit(value))
 
-    async def checkpoint(self, value: object) -> None:
-        """Stores a value, which later attempts find in `last_checkpoint`."""
-        if (verdict := self._attempt.checkpoints.write(value)) is not None:
+    async def checkpoint(self, value: object, *, keep_late: bool = False) -> None:
+        """Stores a value, which later attempts find in `last_checkpoint`.
+
+        It raises `Stopped` after a stop that the code has heard of, since the work before it may be
+        incomplete, unless it has `keep_late`.
+        """
+        if (verdict := self._attempt.checkpoints.write(value, keep_late)) is not None:
             await self._wait(verdict)
         elif self._attempt.must_halt:
             await self._deliveries.halt()
@@ -376,6 +383,13 @@ class AsyncContext(BaseContext):
         if self._started_deliveries is not None:
             self._started_deliveries.close()
 
+    def _note_cancellation(self) -> None:
+        """A stop has cancelled the handler's task. Its code may take that back with `uncancel`."""
+        self._attempt.has_heard_stop = True
+        for step, task in self._calling.items():
+            if task is not None and task.cancelling():
+                step.has_heard_stop = True
+
     def _stop_outlasting_steps(self) -> None:
         """The attempt was told to stop. Their `TaskGroup` doesn't cancel them a second time."""
         with self._attempt.lock:
@@ -410,15 +424,22 @@ class AsyncContext(BaseContext):
         with steps.running(step) as before:
             for verdict in before:
                 await self._wait(verdict)
-            cancellations = _cancellations()
+            cancellations_before = cancellations()
             with steps.runs.calling(step):
                 result = function()
                 if inspect.isawaitable(result):
-                    result = await (result if step.deadline == math.inf else _in_time(step, result))
-            if _cancellations() > cancellations:
+                    result = await self._result_of(step, result)
+            if cancellations() > cancellations_before:
                 steps.runs.warn_of_ignored_cancellation(step)
             with self._deliveries.storing(step):
                 await self._wait(steps.store(step, result))
+
+    async def _result_of(self, step: Step, running: Awaitable[Any]) -> Any:
+        self._calling[step] = asyncio.current_task()
+        try:
+            return await (running if step.deadline == math.inf else _in_time(step, running))
+        finally:
+            del self._calling[step]
 
     def _shielded(self, step: Step, one_try: Coroutine[Any, Any, None]) -> Awaitable[None]:
         """Cut off, a step may have an effect but no result. So some get time to finish."""
@@ -450,7 +471,7 @@ class AsyncContext(BaseContext):
                 if (seconds := self._grace_seconds(step)) is not None:
                     await asyncio.wait([task], timeout=seconds)
             finally:
-                step.is_given_up = True
+                step.is_given_up = step.has_heard_stop = True
                 task.cancel()
                 await asyncio.gather(task, return_exceptions=True)
             raise
@@ -490,12 +511,6 @@ class _Room:
             yield from asyncio.wrap_future(self._obstacle).__await__()
 
 
-def _cancellations() -> int:
-    """How often the running task was cancelled."""
-    task = asyncio.current_task()
-    return 0 if task is None else task.cancelling()
-
-
 async def _in_time[T](step: Step, running: Awaitable[T]) -> T:
     """Cancels a step's function at its timeout. It may return all the same."""
     task = asyncio.ensure_future(running)
@@ -504,6 +519,7 @@ async def _in_time[T](step: Step, running: Awaitable[T]) -> T:
     finally:
         if is_late := task.cancel():
             step.deadline = -math.inf  # The loop's timer may be a little early.
+            step.has_heard_stop = True
             await asyncio.gather(task, return_exceptions=True)
     if is_late and task.cancelled():
         raise Stopped("the step has timed out")

@@ -151,7 +151,7 @@ class BaseContext:
 
         Inside a step, also once the step's `timeout` has passed.
         """
-        return self._attempt.is_stopped
+        return self._attempt.read_stop()
 
     @property
     def suspended(self) -> bool:
@@ -160,7 +160,8 @@ class BaseContext:
 
     def raise_if_stopped(self) -> None:
         """Raises `Stopped` if `stopped` is true. Call it in long loops."""
-        self._attempt.raise_if_stopped()
+        if self.stopped:
+            self._attempt.raise_if_stopped()
 
     def log(self, *values: object) -> None:
         """Writes a line to the job's log. The values are joined as by `print`."""

@@ -13,6 +13,7 @@ from ..._protocol.outbox import Verdict
 from ..._values.json_text import to_text
 from ..._values.parsing import parse
 from ..attempt import Attempt
+from ..replay.late_results import judge_saving
 from ..replay.rules import broken_by_saving
 from ..step_history import Step, current_step
 
@@ -48,13 +49,16 @@ class _BaseCurrentStep:
     @property
     def stopped(self) -> bool:
         """True once the step's `timeout` has passed, or the attempt was told to stop."""
-        return self._attempt.stop_report is not None or self._step.seconds_left <= 0
+        is_stopped = self._attempt.stop_report is not None or self._step.seconds_left <= 0
+        if is_stopped:
+            self._step.has_heard_stop = True
+        return is_stopped
 
     def _send(self, value: object) -> tuple[str, Future[Verdict]]:
         self._attempt.enforce(broken_by_saving(self._step, "its cursor"), self._step)
         if (size := chars(text := to_text(value, "the cursor"))) > _CURSOR_CHARS_MAX:
             raise self._refusal(f"it has {size} characters, but {_CURSOR_CHARS_MAX} fit")
-        self._attempt.step_runs.judge_saving(self._step, "saves a cursor")
+        judge_saving(self._attempt, self._step, "saves a cursor")
         return text, self._attempt.ask(self._step.cursor_report(text))
 
     def _note_saved(self, text: str, verdict: Verdict) -> None:

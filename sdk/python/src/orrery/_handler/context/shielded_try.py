@@ -77,7 +77,7 @@ class ShieldedTry:
         seconds = None if self._is_cancelled else self._grace_seconds()
         self._is_cancelled = True
         if seconds is None:
-            self._step.is_given_up = True
+            self._step.is_given_up = self._step.has_heard_stop = True
             return False
         self._owes_cancellation, self._message = True, message
         self._task.uncancel()  # Otherwise those timeouts would take their cancellation for this.
@@ -87,7 +87,8 @@ class ShieldedTry:
     def _give_up(self) -> None:
         if not self._step.has_returned:
             self._steps.explain_left_behind(self._step)
-        self._owes_cancellation, self._step.is_given_up = False, True
+        self._owes_cancellation = False
+        self._step.is_given_up = self._step.has_heard_stop = True
         self._task.cancel(self._message)
 
 

@@ -184,9 +184,13 @@ class Context(BaseContext):
         if (obstacle := self._attempt.steps.stream.emit(value)) is not None:
             obstacle.result()
 
-    def checkpoint(self, value: object) -> None:
-        """Stores a value, which later attempts find in `last_checkpoint`."""
-        if (verdict := self._attempt.checkpoints.write(value)) is not None:
+    def checkpoint(self, value: object, *, keep_late: bool = False) -> None:
+        """Stores a value, which later attempts find in `last_checkpoint`.
+
+        It raises `Stopped` after a stop that the code has heard of, since the work before it may be
+        incomplete, unless it has `keep_late`.
+        """
+        if (verdict := self._attempt.checkpoints.write(value, keep_late)) is not None:
             self._wait(verdict)
         elif self._attempt.must_halt and threading.get_ident() == self._thread:
             self._block([])

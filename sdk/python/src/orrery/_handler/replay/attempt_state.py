@@ -33,7 +33,6 @@ class AttemptState(Protocol):
     handler: Handler[Any, Any]
     lock: threading.RLock
     began_at: float
-    drops_late_results: bool | None
     is_trial: bool
     starts: StepStarts
 
@@ -72,6 +71,8 @@ class AttemptState(Protocol):
     error: BaseException | None
     is_mismatched: bool
     is_postponed: bool
+    has_heard_stop: bool
+    has_read_stop: bool
 
     @property
     def is_over(self) -> bool: ...

@@ -10,8 +10,8 @@ from ..._protocol.outbox import Verdict
 from ..._values.json_text import to_text
 from ..step_history import current_step
 from .attempt_state import AttemptState
+from .late_results import judge_saving
 from .rules import broken_by_checkpoint
-from .step_runs import StepRuns
 from .stored_submissions import StoredSubmissions
 from .waits import Waits
 
@@ -19,8 +19,6 @@ from .waits import Waits
 class _Attempt(AttemptState, Protocol):
     @property
     def waits(self) -> Waits: ...
-    @property
-    def step_runs(self) -> StepRuns: ...
 
 
 class Checkpoints:
@@ -65,7 +63,7 @@ class Checkpoints:
                 self.is_read = True
             return self._in_force
 
-    def write(self, value: object) -> Future[Verdict] | None:
+    def write(self, value: object, keep_late: bool) -> Future[Verdict] | None:
         """Returns the verdict of its report, if it is to be stored."""
         attempt, text = self._attempt, to_text(value, "the checkpoint")
         with attempt.lock:
@@ -75,8 +73,8 @@ class Checkpoints:
             attempt.enforce(broken_by_checkpoint(step), step)
             if attempt.must_halt:
                 return None
-            if step is not None:
-                attempt.step_runs.judge_saving(step, "saves a checkpoint")
+            if not keep_late:
+                judge_saving(attempt, step, "saves a checkpoint")
             self._in_force = text
             if self._is_final:
                 return None

@@ -10,22 +10,16 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import Any
 
-from ..._errors import StepTimeoutError, Stopped
+from ..._errors import Stopped
 from ..._protocol.failure import name_and_message
 from ..._protocol.step_starts import StepTry
 from ..step_history import Step
 from .attempt_state import AttemptState
+from .late_results import cut_short_by, timeout_error
 from .patience import Patience
 
 logger = logging.getLogger("orrery")
 
-IF_INCOMPLETE = (
-    "If the result may be incomplete, use orrery retry with --from-step, and end the step with"
-    " ctx.raise_if_stopped()"
-)
-SET_THE_OPTION = (
-    "give the worker drop_late_results=True. To do without this warning, set it to False"
-)
 _SECONDS_TO_STOP = 0.1
 """What a function that obeys its timeout may need for that."""
 
@@ -33,11 +27,6 @@ _SECONDS_TO_STOP = 0.1
 def call_function(function: Callable[..., Any], args: Any, kwargs: Any) -> Any:
     """In a stack, its frame divides the library's code from the step's."""
     return function(*args, **kwargs)
-
-
-def timeout_error(name: str, seconds: float, outcome: str = "") -> StepTimeoutError:
-    text = f'the step "{name}" ran longer than its timeout of {seconds:g} s'
-    return StepTimeoutError(text + outcome)
 
 
 class StepRuns:
@@ -76,7 +65,7 @@ class StepRuns:
             raise
         else:
             self._warn_if_overrun(step, 0)
-            step.stop = self._stop_of(step)
+            step.stop = cut_short_by(self._attempt, step)
         finally:
             self._end(step, is_cut_off)
 
@@ -101,30 +90,13 @@ class StepRuns:
 
     def warn_of_ignored_cancellation(self, step: Step) -> None:
         """Its caller gets the result, and may want just what there is after its own timeout."""
-        if step.has_chunks and step.stop is None and self._attempt.drops_late_results is not False:
+        if step.has_chunks and step.stop is None and not step.keeps_late_result:
             self._attempt.explain(
                 f'the step "{step.name}" has emitted, and returned although its task was cancelled,'
                 " as by asyncio.timeout or asyncio.wait_for. Its result may be incomplete, but it"
                 " is stored. To drop it, let the step raise the CancelledError. To keep it without"
-                " this warning, put the timeout inside the step"
+                " this warning, give the step the option keep_late_result"
             )
-
-    def judge_saving(self, step: Step, deed: str) -> None:
-        """Comes before the step does that. Raises the reason for the stop if that is refused."""
-        drops = self._attempt.drops_late_results
-        emitter = next((one for one in step.outwards() if one.has_chunks), None)
-        if emitter is None or drops is False or (stop := self._stop_of(emitter)) is None:
-            return
-        if not emitter.has_saved_late:
-            emitter.has_saved_late = True
-            stored = f"but it is accepted. To refuse it, {SET_THE_OPTION}"
-            self._attempt.explain(
-                f'the step "{emitter.name}" has emitted, and {deed} after it was told to'
-                " stop. That may be half an answer, "
-                + ("so drop_late_results refuses it" if drops else stored)
-            )
-        if drops:
-            raise stop
 
     def log(self, line: str, error: Exception | None = None) -> None:
         """Writes to the application's log."""
@@ -132,22 +104,12 @@ class StepRuns:
         job = {"orrery_job_id": job_id, "orrery_job_name": name}
         logger.warning("Job %s (%s): %s", job_id, name, line, exc_info=error, extra=job)
 
-    def _stop_of(self, step: Step) -> BaseException | None:
-        """What the step would have failed with if its function had obeyed."""
-        if (report := self._attempt.stop_report) is not None:
-            return Stopped(report["kind"])
-        if time.monotonic() >= step.deadline:
-            return timeout_error(step.name, step.timeout_seconds)
-        if step.is_given_up and step.has_chunks:
-            return asyncio.CancelledError()
-        return Stopped("the step has timed out") if step.seconds_left <= 0 else None
-
     def _begin(self, step: Step) -> None:
         attempt, now = self._attempt, time.monotonic()
         with attempt.lock:
             self.has_begun = True
             step.has_chunks, step.is_given_up, step.stop = False, False, None
-            step.has_saved_late = False
+            step.has_heard_stop = False
             self.cut_off.add(step)
             self._patience.note_call(step)
             step.run = StepTry(step.name, step.turn, step.try_number, now, order=step.order)
@@ -193,10 +155,8 @@ class StepRuns:
             if step.is_overrun or self._attempt.stop_report is not None:
                 return
             step.is_overrun = True
-            advice = f". Without chunks, a late result is stored. {IF_INCOMPLETE}"
             self._attempt.explain(
                 f'the step "{step.name}" has gone on after its timeout of'
                 f" {step.timeout_seconds:g} s. Only a worker with --processes interrupts a blocking"
                 " call, after the handler's grace: give that call a timeout of its own"
-                + ("" if step.has_chunks else advice)
             )

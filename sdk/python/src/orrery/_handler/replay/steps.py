@@ -32,11 +32,12 @@ from ..step_options import (
 from .attempt_state import AttemptState
 from .error_copies import copy_of_step_error, is_cancellation, step_error_report
 from .guard import Entry, ReplayGuard, entry_of
+from .late_results import line_of_dropped, note_step_error
 from .patches import Patches
 from .rules import broken_by_use
 from .running_steps import RunningSteps
 from .step_errors import StepErrors
-from .step_runs import IF_INCOMPLETE, SET_THE_OPTION, StepRuns
+from .step_runs import StepRuns
 from .stream import Stream, TryOutput, current_output
 from .submit_calls import SubmitCalls
 from .waits import Waits
@@ -103,6 +104,7 @@ class Steps:
                     if step.error is not None:
                         self.guard.note_stored_error(step)
                 self.errors.note_raised(step, error)
+                note_step_error(attempt, step.outer)
             raise
         else:
             with attempt.lock:
@@ -218,7 +220,7 @@ class Steps:
         A task's cancellation can't come between them.
         """
         self._attempt.enforce(None, step)
-        if step.stop is not None and step.has_chunks and self._attempt.drops_late_results:
+        if step.stop is not None:
             self._drop_late(step, result)
             raise step.stop
         with self._attempt.lock:
@@ -255,9 +257,6 @@ class Steps:
                 )
             if others := [verdict for verdict in verdicts if verdict["verdict"] != "ok"]:
                 return end(others[0])
-            # After the step's verdict, a worker that is stopping may not get to send the line.
-            if step.stop is not None and (step.has_chunks or not step.is_overrun):
-                self._explain_late(step)
             sent = self._waits.store_step(step, step.report(text) | nested | emitted)
             sent.add_done_callback(lambda _: end(sent.result()))
 
@@ -301,12 +300,15 @@ class Steps:
         attempt, outer = self._attempt, current_step.get()
         attempt.raise_if_suspended()
         timeout, key = options.pop("timeout", None), options.pop("key", None)
+        keeps_late_result = options.pop("keep_late_result", False)
         if options and outer is not None:
             raise self._refuse(
                 f'the step "{name}" is inside the step "{outer.name}", so it can\'t have retry or'
                 " undo. Move it out of that step, or give that one the option"
             )
         try:
+            if not isinstance(keeps_late_result, bool):
+                raise ValueError(f"keep_late_result must be a bool, not {keeps_late_result!r}")
             seconds, name = timeout_seconds(timeout), stored_name(name, key)
             retry = RetryPolicy(options["retry"]) if "retry" in options else None
             undo = UndoCall.of(options["undo"]) if "undo" in options else None
@@ -325,6 +327,7 @@ class Steps:
             return Step(name, 0, None)  # It only waits for the attempt's end.
         step = self.history.use(name, outer)
         step.retry, step.undo, step.timeout_seconds = retry, undo, seconds
+        step.keeps_late_result = keeps_late_result
         step.order = self._waits.order.of_call(outer)
         step.cursor = self._cursors.get((name, step.turn), "null")
         self.guard.reach(entry_of(step))
@@ -420,35 +423,13 @@ class Steps:
         return {"kind": "undo", "request": step.undo.request, "payload": payload, **step.identity}
 
     def _drop_late(self, step: Step, result: object) -> None:
-        """A library may end a stream without an error when it is stopped, with half an answer."""
-        line = (
-            f'the step "{step.name}" has emitted, and returned after it was told to stop. Its'
-            " result may be half an answer, so drop_late_results drops it, and this try of the"
-            " step fails" + (", but the steps inside it that are stored stay" if step.inner else "")
-        )
-        if step.undo is not None:
-            line += ". If the step returns again, only its latest result is undone"
-        self._attempt.explain(line)
+        self._attempt.explain(line_of_dropped(step))
         if step.undo is not None:
             text = None
             with suppress(UnsendableError):
                 text = to_text(result, "the result", keeps_non_finite=True)
             undo = self._undo_report(step, result, text)
             self._store_undo_alone(undo and undo | {"dropped": True})
-
-    def _explain_late(self, step: Step) -> None:
-        """It may be the result of a payment, or the text that a stop button wants to keep."""
-        if not step.has_chunks:
-            self._attempt.explain(
-                f'the step "{step.name}" returned after it was told to stop, and its result is'
-                f" stored, so a retry doesn't run it again. {IF_INCOMPLETE}"
-            )
-        elif self._attempt.drops_late_results is None:
-            self._attempt.explain(
-                f'the step "{step.name}" has emitted, and returned after it was told to stop. Its'
-                " result may be half an answer, but it is stored, so a retry doesn't run the step"
-                f" again. To drop such results, {SET_THE_OPTION}"
-            )
 
     def _store_undo_alone(self, undo: dict[str, Any] | None) -> None:
         """For a step whose result can't be stored. It has had its effect all the same."""

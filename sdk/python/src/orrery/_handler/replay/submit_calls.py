@@ -16,8 +16,8 @@ from ..step_history import Step, StepHistory, current_step
 from .attempt_state import AttemptState
 from .checkpoints import Checkpoints
 from .guard import ReplayGuard
+from .late_results import judge_saving
 from .rules import broken_by_submission
-from .step_runs import StepRuns
 from .stored_submissions import Call, name_of
 
 
@@ -26,8 +26,6 @@ class _Attempt(AttemptState, Protocol):
     def checkpoints(self) -> Checkpoints: ...
     @property
     def guard(self) -> ReplayGuard: ...
-    @property
-    def step_runs(self) -> StepRuns: ...
 
 
 class SubmitCalls:
@@ -63,7 +61,7 @@ class SubmitCalls:
         with attempt.lock:
             attempt.enforce(broken_by_submission(attempt, step), step)
             if step is not None:
-                attempt.step_runs.judge_saving(step, "submits a job")
+                judge_saving(attempt, step, "submits a job")
             call |= self._next_place(step)
             if self._stored.calls:
                 self._place_beside_stored(call, step)
