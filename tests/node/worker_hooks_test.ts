@@ -290,7 +290,54 @@ nodeSuite("the hooks of the worker library", {}, {
       assert.equal(ran.code, 1);
     },
 
-  async "a worker that starts before its node tells of a refusal at once"({ node }) {
+  async "a worker that its first node refuses ends the process, also if that answers late"(
+    { workspace },
+  ) {
+    const source = "tests/support/idle_application.ts";
+    const bundle = workspace.path("idle.mjs");
+    await bundleForNode(source, bundle);
+    const commands = [["node", bundle], [Deno.execPath(), "run", "-A", "--no-check", source]];
+    for (const [program, ...args] of commands) {
+      const statuses = [502, 404];
+      await using refusing = Deno.serve(
+        { hostname: "127.0.0.1", port: 0, onListen() {} },
+        () => new Response(null, { status: statuses.shift() ?? 401 }),
+      );
+      const url = `http://127.0.0.1:${refusing.addr.port}`;
+      const signal = AbortSignal.timeout(60_000);
+      const ran = await new Deno.Command(program!, { args: [...args, url], signal }).output();
+      assert.equal(new TextDecoder().decode(ran.stdout), "started\n");
+      assert.match(new TextDecoder().decode(ran.stderr), /Error.*refuses this worker.*401/);
+      assert.equal(ran.code, 1);
+    }
+  },
+
+  async "an accepted worker outlasts a restart, a rotation of keys and an upgrade"(context) {
+    const statuses: number[] = [];
+    await using proxy = Deno.serve(
+      { hostname: "127.0.0.1", port: 0, onListen() {} },
+      async (request) => {
+        const { method, headers, signal } = request;
+        const body = await request.bytes();
+        const status = statuses.shift();
+        if (status !== undefined) return new Response(null, { status });
+        return await fetch(`${context.node().url}/work`, { method, headers, body, signal })
+          .catch(() => new Response(null, { status: 502 }));
+      },
+    );
+    await using app = await connect(context, {
+      url: `http://127.0.0.1:${proxy.addr.port}`,
+      handlers: [defineJob({ name: "patient", run() {} })],
+    });
+    statuses.push(503, 401, 403, 400);
+    await app.client.submit("patient", undefined);
+    await app.until(1);
+    assert.deepEqual([app.events[0]?.kind, statuses], ["completed", []]);
+  },
+
+  async "with onRefused, a worker that starts before its node tells of a refusal, and goes on"(
+    { node },
+  ) {
     let isUp = false;
     let refusals = 0;
     await using proxy = Deno.serve(
@@ -307,15 +354,11 @@ nodeSuite("the hooks of the worker library", {}, {
     const logger = { warn() {}, error: (line: string) => void told.push(line) };
     const url = `http://127.0.0.1:${proxy.addr.port}`;
     const options = { url, logger, queues: ["no queue"], handlers: [{ name: "early", run() {} }] };
-    for (const more of [{}, { onRefused: ({ name }: Error) => told.push(name) }]) {
-      const worker = createWorker({ ...options, ...more });
-      [isUp, refusals] = [false, 0];
-      await worker.start();
-      isUp = true;
-      await eventually(() => refusals > 4 || undefined, { what: "further tries" });
-      await worker.stop();
-    }
-    assert.match(told[0]!, /refuses this worker.*400.*`onRefused`/s);
-    assert.deepEqual(told.slice(1), ["RefusedError"]);
+    const worker = createWorker({ ...options, onRefused: ({ name }) => told.push(name) });
+    await worker.start();
+    isUp = true;
+    await eventually(() => refusals > 4 || undefined, { what: "further tries" });
+    await worker.stop();
+    assert.deepEqual(told, ["RefusedError"]);
   },
 });

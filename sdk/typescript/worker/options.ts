@@ -32,7 +32,7 @@ export interface WorkerOptions {
   readonly library?: string | undefined;
   /** Called when a node answers again after a request has failed. Meanwhile the worker may not have been listed. */
   readonly onReconnect?: (() => unknown) | undefined;
-  /** Gets the error with which `start()` would have rejected, if no node answered then. Default: logs it as an error. */
+  /** Gets the error with which `start()` would have rejected, if no node answered then. Default: throws it uncaught. */
   readonly onRefused?: ((error: Error) => unknown) | undefined;
   /** Runs around each attempt; the first is the outermost. */
   readonly middleware?: readonly Middleware[] | undefined;

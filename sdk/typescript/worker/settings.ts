@@ -2,6 +2,7 @@
  * Settings: checks the options of `createWorker`, and its handlers by the rules of the handlers folder.
  * @module
  */
+import { setImmediate } from "node:timers";
 import { addressesOf, hasStrayComma } from "../client/addresses.ts";
 import { compatRefusal } from "../../../runtime/environment_driver.ts";
 import { declaredRule } from "../../../handler/attempt/declared.ts";
@@ -142,13 +143,7 @@ export function settingsOf<Use>(options: GivenOptions<Use>): Settings {
       console.warn(`orrery worker: ${message} (and onWarning threw)`, error);
     }
   };
-  const logRefusal = ({ message }: Error) =>
-    log(
-      "error",
-      `the node refuses this worker, which runs no jobs but keeps trying: ${message}. ` +
-        "To end the process instead, use the option `onRefused`",
-    );
-  const { onRefused = logRefusal } = options;
+  const { onRefused = throwRefusal } = options;
   check(typeof onRefused === "function", "`onRefused` must be a function");
   const middleware = checkedMiddleware(options.middleware, "createWorker");
   const { fallback } = options;
@@ -252,4 +247,15 @@ function check(holds: boolean, problem: string): void {
 
 function fail(problem: string): never {
   throw new TypeError(`createWorker: ${problem}`);
+}
+
+/** Ends the process as a rejected `start()` would have. Outside of a promise, so that no listener takes it for a job's. */
+function throwRefusal(cause: Error): void {
+  setImmediate(() => {
+    throw new Error(
+      `orrery worker: the node refuses this worker, so it can run no jobs: ${cause.message}. ` +
+        "Correct its key or options. To have it keep trying instead, pass `onRefused`",
+      { cause },
+    );
+  });
 }
