@@ -193,9 +193,7 @@ class Child:
             data, *ended = details
             if self._attempt is not None:
                 self._attempt.release()
-            self._attempt = Attempt(
-                self, self._handlers[data["name"]], data, self._hooks
-            )
+            self._attempt = Attempt(self, self._handlers[data["name"]], data, self._hooks)
             if kind == "run":
                 self._orders.put((kind, self._attempt))
             else:

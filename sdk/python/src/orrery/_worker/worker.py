@@ -29,7 +29,12 @@ from .._protocol.tls import TlsSettings, context_of, worker_tls
 from .._trial.report import ReplayReport
 from .._trial.source import Source
 from .._trial.trial import Trial
-from .._upgrades import check_drop_late_results, check_strict, refuse_compat_variable, refusing_unknown_keywords
+from .._upgrades import (
+    check_drop_late_results,
+    check_strict,
+    refuse_compat_variable,
+    refusing_unknown_keywords,
+)
 from .._values.durations import Duration, milliseconds
 from .._version import SDK_NAME
 from .after_fork import repairs_after_fork

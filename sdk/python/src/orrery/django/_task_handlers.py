@@ -57,7 +57,9 @@ class TaskHandler(Handler[Any, Any]):
             return normalize_json(await self._call(result))
         except _FAILURES as error:
             with contextlib.suppress(ReportRefusedError, Stopped):
-                await ctx.checkpoint(with_error(ctx.last_checkpoint, ctx.attempt, error), keep_late=True)
+                await ctx.checkpoint(
+                    with_error(ctx.last_checkpoint, ctx.attempt, error), keep_late=True
+                )
             raise
 
     def _write_result(self, result: object) -> object:

@@ -17,7 +17,12 @@ from .._tasks.task import Submitter
 from .._trial.report import ReplayReport
 from .._trial.source import Source
 from .._trial.trial import Trial
-from .._upgrades import check_drop_late_results, check_strict, refuse_compat_variable, refusing_unknown_keywords
+from .._upgrades import (
+    check_drop_late_results,
+    check_strict,
+    refuse_compat_variable,
+    refusing_unknown_keywords,
+)
 from .._values.durations import Duration, milliseconds, with_time_zone
 from .._worker.opentelemetry import opentelemetry_middleware
 from ._api import Api, ApiClient, AsyncApiClient
