@@ -25,7 +25,10 @@ Deno.test("a redirect that would turn a POST into a GET is a refusal that names 
   for (const status of [301, 302, 303]) {
     await using proxy = redirecting(status);
     for (const place of ["old", "far"]) {
-      await assert.rejects(proxy.at(place).submit("mail"), { status, message: /to \/new\/job/ });
+      await assert.rejects(proxy.at(place).submit("mail", null), {
+        status,
+        message: /to \/new\/job/,
+      });
     }
     assert.deepEqual(proxy.arrived, []);
     await proxy.at("old").job("j").get();
@@ -36,7 +39,7 @@ Deno.test("a redirect that would turn a POST into a GET is a refusal that names 
 Deno.test("a 307 or 308 is followed with the body, and with the key only within its origin", async () => {
   for (const status of [307, 308]) {
     await using proxy = redirecting(status);
-    for (const place of ["old", "far"]) await proxy.at(place).submit("mail");
+    for (const place of ["old", "far"]) await proxy.at(place).submit("mail", null);
     assert.deepEqual(proxy.arrived, ["POST body, key", "POST body, no key"]);
   }
 });
