@@ -101,6 +101,17 @@ Deno.test("loadConfig() refuses fields named like a prototype, wherever they are
   ]);
 });
 
+Deno.test("loadConfig() takes each durability of 0.10.0, and refuses a number of replicas", () => {
+  const file = (store: object) => JSON.stringify({ store });
+  const url = "redis-sentinel://127.0.0.1:1/jobs";
+  assert.deepEqual(problemsOf({ file: file({ url, durability: "replicated", replicas: 2 }) }), [
+    "store.replicas: unknown field; if an earlier version had it, see docs/upgrades.md",
+  ]);
+  for (const store of [{ durability: "local" }, { url, durability: "replicated" }]) {
+    assert.equal(configOf({ file: file(store) }).store.durability, store.durability);
+  }
+});
+
 Deno.test("loadConfig() refuses a section that is no object, also below a flag", () => {
   const problems = problemsOf({ file: '{"node": 5}', args: ["--id", "a"] });
   assert.deepEqual(problems, ["node: expected object, received number"]);

@@ -130,21 +130,12 @@ const store = z.strictObject({
       "Where jobs are stored: `sqlite:PATH`, or a server that several nodes can share: `redis://…`, `redis-sentinel://…` or `redis-cluster://…`, with `rediss` for TLS, `postgres://…`, `mongodb://…` or `mongodb+srv://…`; see docs/stores.md.",
   }),
   ...storeCredentials,
-  durability: field(z.enum(["local", "replicated"]).default("local"), {
+  durability: field(z.enum(["auto", "local", "replicated"]).default("auto"), {
     description:
-      "When a write counts as done: when the store has committed it (`local`), or when a " +
-      "replica has it too; see docs/reference/stores.md.",
-    relation:
-      "`replicated` needs Redis or PostgreSQL with a replica, and doesn't work with a Redis " +
-      "Cluster.",
-  }),
-  replicas: field(z.int().min(1).max(64).nullable().default(null), {
-    description:
-      "How many replicas must confirm a write. While fewer do, submissions get 504 and no job " +
-      "starts. With null, one replica must confirm, but jobs that were already accepted go on " +
-      "while it is missing.",
-    unit: "replicas",
-    relation: "Needs Redis, and `store.durability` set to `replicated`.",
+      "When a write counts as done. `auto`: with Sentinels or a Redis Cluster, when the replicas " +
+      "that could be promoted have it; otherwise as `local`. `local`: when the store has " +
+      "committed it. `replicated`: never without a replica; see docs/reference/stores.md.",
+    relation: "`replicated` needs Redis or PostgreSQL with a replica.",
   }),
   groups: field(z.int().min(1).max(64).default(1), {
     description:

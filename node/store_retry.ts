@@ -57,12 +57,11 @@ export async function openConfiguredStore(
   },
   metrics: Metrics | undefined,
 ): Promise<Store> {
-  const { url, durability, replicas, groups, acceptDataLoss } = config.store;
+  const { url, durability, groups, acceptDataLoss } = config.store;
   const store = await openStore(url, { shards: config.shards }, {
     clock: systemClock,
     warn: (message) => log("warn", message, { event: "store.warning" }),
     durability,
-    replicas,
     groups,
     acceptDataLoss,
     onlyReads,

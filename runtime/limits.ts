@@ -65,8 +65,14 @@ export const REDIS_CALLS_MAX = 2_000;
 export const REDIS_SENTINEL_MS = REDIS_OPEN_MS / 10;
 /** How long a write waits for a replica's confirmation, ms: within its call's time. */
 export const REDIS_REPLICATE_MS = REDIS_CALL_MS / 2;
-/** The same when the write before got none, ms: as long as a replica on the same continent takes. */
-export const REDIS_REPLICA_LOOK_MS = 100;
+/** The same when there is no replica and the write before got none, ms: as long as one on the same continent takes. */
+export const REDIS_NO_REPLICA_MS = 100;
+/** A primary is asked for its replicas so often, ms. */
+export const REDIS_REPLICA_LOOK_MS = 500;
+/** A replica is behind if it lacks a write of so long ago, ms: unasked, it confirms once a second. */
+export const REDIS_REPLICA_LAG_MS = 2_000;
+/** One that is gone or behind is awaited so long, ms: Sentinels name a replica that they promote within about a second. */
+export const REDIS_REPLICA_GRACE_MS = 3_000;
 /** Longest pause between attempts to reach a Redis that is unreachable, ms. */
 export const REDIS_RECONNECT_MAX_MS = 500;
 /** After this long, the next renewal of a session also asks Redis whether it keeps jobs, ms. */

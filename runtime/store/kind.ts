@@ -15,11 +15,16 @@ export type TlsFiles = Readonly<
   Record<"caFile" | "certFile" | "keyFile" | "serverName", string | null>
 >;
 
+/**
+ * When a write is acknowledged. `local`: when the server has committed it. `auto`: with Sentinels or a Redis Cluster,
+ * when the replicas that could be promoted have it, too; otherwise as `local`. `replicated`: never without a replica.
+ */
+export type Durability = "auto" | "local" | "replicated";
+
 /** The section `store` of the configuration. */
 export interface StoreSettings extends CredentialFiles {
   readonly url: string;
-  readonly durability: "local" | "replicated";
-  readonly replicas?: number | null;
+  readonly durability: Durability;
   readonly groups: number;
   readonly acceptDataLoss?: boolean;
 }

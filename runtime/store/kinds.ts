@@ -55,8 +55,7 @@ const UNSET: { readonly [Name in OptionalSetting]: StoreSettings[Name] } = {
   tls: null,
   passwordFile: null,
   sentinelPasswordFile: null,
-  durability: "local",
-  replicas: null,
+  durability: "auto",
   groups: 1,
   acceptDataLoss: false,
 };
@@ -67,6 +66,8 @@ export function* settingProblems(settings: StoreSettings): Generator<SettingProb
   if (kind === undefined) return;
   for (const setting of Object.keys(UNSET) as OptionalSetting[]) {
     const isSet = (settings[setting] ?? UNSET[setting]) !== UNSET[setting];
+    // A store that can't wait for replicas does what `local` says.
+    if (setting === "durability" && settings.durability === "local") continue;
     if (!isSet || kind.settings.includes(setting)) continue;
     const titles = KINDS.filter((one) => one.settings.includes(setting)).map((one) => one.title);
     yield { setting, message: `needs ${oneOf(titles)} as the store` };

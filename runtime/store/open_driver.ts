@@ -35,7 +35,7 @@ export async function openStore(
   options: OpenStoreOptions,
 ): Promise<Store> {
   if (url === "memory:") return new MemoryStore(options.clock, parameters);
-  const { durability = "local", groups = 1, credentials = {}, warn = () => {} } = options;
+  const { durability = "auto", groups = 1, credentials = {}, warn = () => {} } = options;
   const driver = driverOf(url);
   const [problem] = settingProblems({ ...options, url, durability, groups });
   if (problem !== undefined) {

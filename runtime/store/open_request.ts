@@ -3,7 +3,7 @@
  * @module
  */
 import type { Clock } from "../clock.ts";
-import type { CredentialFiles, StoreSettings } from "./kind.ts";
+import type { CredentialFiles, Durability, StoreSettings } from "./kind.ts";
 import type { StoreParameters } from "./port.ts";
 
 export interface OpenStoreOptions {
@@ -11,10 +11,8 @@ export interface OpenStoreOptions {
   readonly clock: Pick<Clock, "wallMs">;
   /** `full` (default): acknowledged writes survive a power failure; `normal`: only the end of the process. */
   readonly synchronous?: "full" | "normal";
-  /** `replicated`: a write is acknowledged when a replica has it, too. Default `local`. */
-  readonly durability?: "local" | "replicated";
-  /** How many replicas must confirm a `replicated` write. */
-  readonly replicas?: number | null;
+  /** Default `auto`. */
+  readonly durability?: Durability;
   /** Passwords and certificates for the server. */
   readonly credentials?: CredentialFiles;
   /** Storage groups of a Redis. Default 1. */
@@ -34,7 +32,7 @@ export interface OpenStoreOptions {
 /** What a driver's `open` gets. It has no settings that the driver's kind refuses. */
 export interface OpenRequest extends OpenStoreOptions, StoreParameters {
   readonly url: string;
-  readonly durability: "local" | "replicated";
+  readonly durability: Durability;
   readonly credentials: CredentialFiles;
   readonly groups: number;
   readonly warn: (message: string) => void;

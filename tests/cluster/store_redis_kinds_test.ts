@@ -54,7 +54,9 @@ Deno.test(
       const doubtful = Promise.allSettled(commits);
       const renewal = await store.renew(ME, { ttlMs: ALIVE_MS, opening: true });
       assert.equal(renewal.kind, "live", "sessions don't wait for commits");
-      assert.equal((await store.acquire(ME, ALL_SHARDS))[0]?.kind, "acquired");
+      await eventually(() => store.acquire(ME, ALL_SHARDS).catch(() => undefined), {
+        what: "shards that are acquired without the replica",
+      });
       assert.ok((await doubtful).every(({ status }) => status === "rejected"));
     } finally {
       await store.close();
@@ -98,7 +100,6 @@ Deno.test("redis: openStore() of a cluster that is not there gives up as unavail
 
 for (
   const [url, options, message] of [
-    ["redis-cluster://127.0.0.1:1", { durability: "replicated" }, /redis-sentinel/],
     ["sqlite::memory:", { groups: 3 }, /needs Redis/],
     ["sqlite::memory:", { durability: "replicated" }, /needs Redis/],
   ] as const

@@ -1,23 +1,27 @@
-/** With `store.replicas`, while the replica is frozen. */
+/** With no settings, while a replica is frozen and its Redis Cluster hasn't given it up. */
 import assert from "node:assert/strict";
 import { RedisStore } from "../../runtime/store/redis/driver.ts";
 import { ALL_SHARDS, insert, ME } from "../../runtime/store/testing/fixtures.ts";
 import { hasRedis } from "../../tools/redis.ts";
 import { eventually } from "../support/eventually.ts";
-import { RedisProcess } from "../support/redis_process.ts";
-import { untilReplicated } from "../support/redis_with_sentinel.ts";
+import { RedisCluster } from "../support/redis_cluster.ts";
 import { Workspace } from "../support/workspace.ts";
 
 const ignore = !await hasRedis();
-const SETTINGS = { durability: "replicated", replicas: 1 } as const;
 
 async function setup(stack: AsyncDisposableStack) {
-  const primary = stack.use(await RedisProcess.start(["--repl-diskless-sync-delay", "0"]));
-  const replica = stack.use(await RedisProcess.start(["--replicaof", `127.0.0.1 ${primary.port}`]));
-  await untilReplicated(replica);
-  const options = { url: primary.url, shards: ALL_SHARDS.length, warn() {}, ...SETTINGS };
+  const redis = stack.use(await RedisCluster.start(1));
+  await redis.addReplicas();
+  const { url, primaries: [primary], replicas: [replica] } = redis;
+  const options = { url, shards: ALL_SHARDS.length, warn() {} };
   const open = async () => stack.adopt(await RedisStore.open(options), (store) => store.close());
-  return { primary, replica, open };
+  await primary!.send("SET some data");
+  // The cluster lists a replica once it has heard that it has data.
+  await eventually(async () => {
+    const [ranges] = await redis.each((client) => client.cluster("SLOTS"));
+    return ranges![0]!.length > 3 || undefined;
+  }, { what: "a listed replica" });
+  return { url, primary: primary!, replica: replica!, open };
 }
 
 Deno.test(
@@ -56,11 +60,11 @@ Deno.test(
   { ignore },
   async () => {
     await using stack = new AsyncDisposableStack();
-    const { primary, replica } = await setup(stack);
+    const { url, replica } = await setup(stack);
     const workspace = stack.use(
-      await Workspace.create({ inline: ["ledger"], config: { store: SETTINGS } }),
+      await Workspace.create({ inline: ["ledger"] }),
     );
-    const node = await workspace.start({ store: primary.url });
+    const node = await workspace.start({ store: url });
     const job = { name: "ledger", delay: "1h" };
     const post = async (path: string, body: object, key?: string) => {
       const headers = {

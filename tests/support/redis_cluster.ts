@@ -1,11 +1,12 @@
 /**
- * RedisCluster: a Redis Cluster for one test, of primaries with equal ranges of slots.
+ * RedisCluster: a Redis Cluster for one test, of primaries with equal ranges of slots, and perhaps their replicas.
  * @module
  */
 import { freePort } from "../../bench/harness/redis.ts";
 import { Redis } from "../../runtime/deps.ts";
-import { eventually } from "./eventually.ts";
+import { eventually, HANGS_AFTER_MS } from "./eventually.ts";
 import { RedisProcess } from "./redis_process.ts";
+import { COPY_AT_ONCE, untilReplicated } from "./redis_with_sentinel.ts";
 
 const SLOTS = 16_384;
 
@@ -17,9 +18,20 @@ export interface SlotMove {
   readonly end: () => Promise<void>;
 }
 
+function startServer(bus: number, more: readonly string[]): Promise<RedisProcess> {
+  const clustered = ["--cluster-enabled", "yes", "--cluster-port", `${bus}`];
+  return RedisProcess.start([...clustered, "--cluster-announce-ip", "127.0.0.1", ...more]);
+}
+
 /** A running one. */
 export class RedisCluster implements AsyncDisposable {
-  private constructor(readonly primaries: readonly RedisProcess[]) {}
+  /** In the order of their primaries. */
+  readonly replicas: RedisProcess[] = [];
+
+  private constructor(
+    readonly primaries: readonly RedisProcess[],
+    private readonly buses: readonly number[],
+  ) {}
 
   /** Starts so many primaries and waits until all know all and take writes. */
   static async start(
@@ -27,18 +39,8 @@ export class RedisCluster implements AsyncDisposable {
     more: () => readonly string[] = () => [],
   ): Promise<RedisCluster> {
     const buses = Array.from({ length: count }, freePort);
-    const primaries = await Promise.all(buses.map((bus) => {
-      const announced = ["--cluster-announce-ip", "127.0.0.1"];
-      return RedisProcess.start([
-        "--cluster-enabled",
-        "yes",
-        "--cluster-port",
-        `${bus}`,
-        ...announced,
-        ...more(),
-      ]);
-    }));
-    const cluster = new RedisCluster(primaries);
+    const primaries = await Promise.all(buses.map((bus) => startServer(bus, more())));
+    const cluster = new RedisCluster(primaries, buses);
     for (const [at, primary] of primaries.entries()) {
       const [first, end] = [at, at + 1].map((part) => Math.round(part * SLOTS / count));
       await primary.send(`CLUSTER ADDSLOTSRANGE ${first} ${Number(end) - 1}`);
@@ -50,6 +52,39 @@ export class RedisCluster implements AsyncDisposable {
     }
     await cluster.untilHealthy();
     return cluster;
+  }
+
+  /** Gives each primary a replica, and waits until all primaries know them. Silent servers are awaited patiently. */
+  async addReplicas(more: readonly string[] = []): Promise<void> {
+    const ids = await this.each((client) => client.call("CLUSTER", "MYID"));
+    await Promise.all(this.primaries.map(async (primary, at) => {
+      await primary.send("CONFIG SET repl-diskless-sync-delay 0");
+      const replica = this.replicas[at] = await startServer(freePort(), [...COPY_AT_ONCE, ...more]);
+      for (const [other, { port }] of this.primaries.entries()) {
+        await replica.send(`CLUSTER MEET 127.0.0.1 ${port} ${this.buses[other]}`);
+      }
+      await eventually(
+        async () => await replica.send(`CLUSTER REPLICATE ${ids[at]}`) === "+OK" || undefined,
+        { what: "a replica that knows its primary" },
+      );
+      await untilReplicated(replica);
+    }));
+    await eventually(async () => {
+      const views = await this.each((client) => client.cluster("NODES"));
+      return views.every((view) => String(view).match(/ slave /g)?.length === ids.length) ||
+        undefined;
+    }, { what: "primaries that know all replicas" });
+    await this.#setNodeTimeout(HANGS_AFTER_MS, [...this.primaries, ...this.replicas]);
+  }
+
+  /** Makes the others give up a dead or frozen server soon. */
+  giveUp(lost: RedisProcess): Promise<void> {
+    const others = [...this.primaries, ...this.replicas].filter((one) => one !== lost);
+    return this.#setNodeTimeout(3_000, others);
+  }
+
+  async #setNodeTimeout(ms: number, servers: readonly RedisProcess[]): Promise<void> {
+    for (const one of servers) await one.send(`CONFIG SET cluster-node-timeout ${ms}`);
   }
 
   /** The value for `--store`. */
@@ -113,6 +148,6 @@ export class RedisCluster implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    for (const primary of this.primaries) await primary[Symbol.asyncDispose]();
+    for (const one of [...this.replicas, ...this.primaries]) await one[Symbol.asyncDispose]();
   }
 }

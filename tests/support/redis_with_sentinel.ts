@@ -7,23 +7,35 @@ import { eventually, HANGS_AFTER_MS } from "./eventually.ts";
 import { RedisProcess } from "./redis_process.ts";
 import { THIS_COMPUTER } from "./test_network.ts";
 
-const COPY_AT_ONCE = ["--repl-diskless-sync-delay", "0"];
+export const COPY_AT_ONCE = ["--repl-diskless-sync-delay", "0"];
 
 export class RedisWithSentinel implements AsyncDisposable {
   private constructor(
     readonly primary: RedisProcess,
-    private readonly replicas: readonly RedisProcess[],
-    private readonly sentinels: readonly RedisProcess[],
+    readonly replicas: readonly RedisProcess[],
+    readonly sentinels: readonly RedisProcess[],
   ) {}
 
   /** Starts them and waits until all know of each other. */
   static async start(
-    { replicas: length = 1, sentinels: count = 1, machine = THIS_COMPUTER } = {},
+    {
+      replicas: length = 1,
+      sentinels: count = 1,
+      machine = THIS_COMPUTER,
+      priorities = [] as readonly number[],
+    } = {},
   ): Promise<RedisWithSentinel> {
     const primary = await RedisProcess.start(COPY_AT_ONCE, machine);
     const following = [...COPY_AT_ONCE, "--replicaof", `${machine.address} ${primary.port}`];
     const replicas = await Promise.all(
-      Array.from({ length }, () => RedisProcess.start(following, machine)),
+      Array.from(
+        { length },
+        (_, at) =>
+          RedisProcess.start(
+            [...following, "--replica-priority", `${priorities[at] ?? 100}`],
+            machine,
+          ),
+      ),
     );
     await Promise.all(replicas.map(untilReplicated));
     const sentinels = await Promise.all(
@@ -53,6 +65,11 @@ export class RedisWithSentinel implements AsyncDisposable {
   async failPrimary(signal: "SIGKILL" | "SIGSTOP"): Promise<void> {
     if (signal === "SIGKILL") await this.primary.kill();
     else this.primary.signal(signal);
+    await this.giveUpPrimary();
+  }
+
+  /** Makes the leading Sentinel replace a dead or frozen primary soon. */
+  async giveUpPrimary(): Promise<void> {
     assert.equal(await this.#leader.send("SENTINEL SET jobs down-after-milliseconds 500"), "+OK");
   }
 

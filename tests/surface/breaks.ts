@@ -23,6 +23,7 @@ const INTENDED: Readonly<Record<string, readonly RegExp[]>> = {
     /^\(cluster.json\) › (inherit|schedules › flowDeadlinesFromFire): is gone$/,
     / › defaults: was "0\.[89]"/,
     / › strictStorage: is gone$/,
+    / › store › (replicas: is gone|durability › =: was "local", is "auto")$/,
     // Without these fields, a password needs TLS.
     / › (channels › \* › requireTls|connections › \* › tls) › =: is gone$/,
     / › connections › \* › tls: was , is nothing \| null \| object$/,

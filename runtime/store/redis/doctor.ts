@@ -11,10 +11,10 @@ import { liftedLimitsWarning } from "./link/time_limits.ts";
 import { credentialOptions } from "./link/credentials.ts";
 import { faultOf } from "./link/faults.ts";
 import { located, risksOf } from "./link/loss_watch.ts";
+import { waitsForReplicas } from "./link/replicated_commits.ts";
 import { checkScripts, checkServer, hasStore, primariesOf } from "./link/store_check.ts";
 import {
   error,
-  type Finding,
   type Findings,
   mebibytes,
   NO_STORE,
@@ -32,9 +32,6 @@ const MEMORY_SHARE_MAX = 0.8;
 /** Throws what keeps it from connecting. */
 export async function* examine({ store, shards, wallMs }: ExamineRequest): Findings {
   const address = parseRedisUrl(store.url);
-  if (address.kind === "cluster" && store.durability === "replicated") {
-    yield error("store.durability", "replicated needs redis:// or redis-sentinel://");
-  }
   const lifted = liftedLimitsWarning(address);
   if (lifted !== undefined) yield note("store", lifted);
   const client = clientFor(address, credentialOptions(store, () => {}));
@@ -44,7 +41,7 @@ export async function* examine({ store, shards, wallMs }: ExamineRequest): Findi
     const servers = new Set<string>();
     for (const server of primariesOf(client)) {
       const info = await server.info();
-      servers.add(described(info, store));
+      servers.add(described(info, waitsForReplicas(address, store.durability)));
       yield* checkRisks(server, client, store);
       yield* checkSettings(server, info, store);
       yield* checkServerClock({ title: "Redis", serverMs: () => timeOf(server), wallMs });
@@ -66,12 +63,14 @@ function replicasIn(info: string): number | undefined {
   return connected === undefined ? undefined : Number(connected) - copying;
 }
 
-function described(info: string, { durability }: StoreSettings): string {
+function described(info: string, waits: boolean): string {
   const server = `Redis ${/^redis_version:(\S+)/m.exec(info)?.[1] ?? ""}`.trim();
   const replicas = replicasIn(info);
   if (replicas === undefined) return `${server}, which doesn't tell whether it has replicas`;
   if (replicas === 0) return `${server} with no replica`;
-  const risk = durability === "replicated" ? "" : "; a failover can lose the last writes";
+  const risk = waits
+    ? ""
+    : '; a failover can lose the last writes, unless store.durability is "replicated"';
   return `${server} with ${replicas} replica${replicas === 1 ? "" : "s"}${risk}`;
 }
 
@@ -90,7 +89,7 @@ async function* checkRisks(
 async function* checkSettings(
   server: Redis,
   info: string,
-  { durability, replicas }: StoreSettings,
+  { durability }: StoreSettings,
 ): Findings {
   const number = (name: string) => Number(new RegExp(`^${name}:(\\d+)`, "m").exec(info)?.[1]);
   try {
@@ -112,29 +111,10 @@ async function* checkSettings(
   if (/^(aof_last_write|rdb_last_bgsave)_status:err/m.test(info)) {
     yield error("store", "Redis can't write to its disk: see its log");
   }
-  if (durability === "replicated") yield* checkReplicas(replicasIn(info), replicas ?? 1);
-}
-
-function* checkReplicas(present: number | undefined, wanted: number): Generator<Finding> {
-  if (present === undefined) return;
-  if (present === 0) {
+  if (durability === "replicated" && replicasIn(info) === 0) {
     yield error(
       "store.durability",
       "Redis has no replica, so submissions get 504: add one, or let it finish copying",
-    );
-  } else if (present < wanted) {
-    yield error(
-      "store.replicas",
-      `Redis has only ${present} of ${wanted} replicas, so submissions get 504 and no job starts: ` +
-        "bring the others back, or lower store.replicas",
-    );
-  } else if (present > wanted) {
-    yield warning(
-      "store.replicas",
-      `writes wait for ${wanted} of ${present} replicas, so a failover to another one can lose ` +
-        `acknowledged jobs. To prevent that, set store.replicas to ${present}. But then submissions ` +
-        "get 504 and no job starts while any one Redis server is down, even after a failover, " +
-        "so keep the present setting if staying available matters more",
     );
   }
 }

@@ -72,7 +72,7 @@ import type { NumberedWrite } from "./codec.ts";
 import { ConfirmedReads } from "./link/confirmed_reads.ts";
 import { askAside, clientFor, connectAll, type RedisClient } from "./link/connection.ts";
 import { liftedLimitsWarning } from "./link/time_limits.ts";
-import type { CredentialFiles } from "../kind.ts";
+import type { CredentialFiles, Durability } from "../kind.ts";
 import { credentialOptions } from "./link/credentials.ts";
 import { byWake, type Due } from "./due_parts.ts";
 import { faultOf } from "./link/faults.ts";
@@ -80,6 +80,7 @@ import { rewriteAppendOnlyFiles } from "./link/old_data.ts";
 import { pageOf, serialBehind, summed } from "./found_parts.ts";
 import { KeyedReader } from "./keyed_reader.ts";
 import { LaneReader } from "./lane_reader.ts";
+import { ReplicatedCommits, waitsForReplicas } from "./link/replicated_commits.ts";
 import { SentinelWatch } from "./link/sentinel_watch.ts";
 import { LossWatch } from "./link/loss_watch.ts";
 import { checkParameters, checkServers } from "./link/store_check.ts";
@@ -97,10 +98,8 @@ export interface RedisOptions extends StoreParameters {
   /** See address.ts. */
   readonly url: string;
   readonly credentials?: CredentialFiles;
-  /** `local` (default): a write is acknowledged when the primary has it; `replicated`: when a replica has it, too. */
-  readonly durability?: "local" | "replicated";
-  /** How many replicas must confirm a `replicated` write. */
-  readonly replicas?: number | null;
+  /** Default `auto`. */
+  readonly durability?: Durability;
   /** Storage groups that the shards are spread over, for a Redis Cluster; 1 (default) to `REDIS_GROUPS_MAX`. */
   readonly groups?: number;
   /** Servers that can lose jobs are used all the same. */
@@ -154,8 +153,9 @@ export class RedisStore implements Store {
     );
     this.#shards = Array.from({ length: shards }, (_, shard) => shard as ShardId);
     this.commitWritesMax = REDIS_COMMIT_WRITES_MAX * groups;
-    if (calls.waitsForReplicas && options.replicas) {
-      this.beginReads = new ConfirmedReads(calls, () => this.#group(0).confirm()).begin;
+    if (calls.waitsForReplicas) {
+      const confirm = async () => void await this.#inAll("confirm", (group) => group.confirm());
+      this.beginReads = new ConfirmedReads(calls, confirm).begin;
     }
   }
 
@@ -164,12 +164,8 @@ export class RedisStore implements Store {
    * (`store.open`).
    */
   static async open(options: RedisOptions): Promise<RedisStore> {
-    const { url, shards, warn, durability = "local", groups = 1 } = options;
+    const { url, shards, warn, durability = "auto", groups = 1 } = options;
     const address = parseRedisUrl(url);
-    if (durability === "replicated" && address.kind === "cluster") {
-      const message = "store.durability replicated needs redis:// or redis-sentinel://";
-      throw new Fault("store.open", "mismatch", { message });
-    }
     if (groups < 1 || groups > REDIS_GROUPS_MAX) {
       const message = `store.groups is 1 to ${REDIS_GROUPS_MAX}, not ${groups}`;
       throw new Fault("store.open", "mismatch", { message });
@@ -178,20 +174,30 @@ export class RedisStore implements Store {
     if (lifted !== undefined) warn(lifted);
     const fromFiles = credentialOptions(options.credentials ?? {}, warn);
     const redis = clientFor(address, fromFiles);
-    const committing = durability === "replicated" ? clientFor(address, fromFiles) as Redis : null;
-    const clients = committing === null ? [redis] : [redis, committing];
-    const calls = new RedisCalls(redis, committing, options.replicas);
+    const replicated = waitsForReplicas(address, durability)
+      ? new ReplicatedCommits(clientFor(address, fromFiles), {
+        reading: redis,
+        requiresReplica: durability === "replicated",
+        warn,
+      })
+      : null;
+    const clients = replicated === null ? [redis] : [redis, replicated.redis];
+    const calls = new RedisCalls(redis, replicated);
+    let sentinels: SentinelWatch | undefined;
     try {
       await connectAll(clients);
       await checkServers(redis);
+      if (address.kind === "sentinel") sentinels = new SentinelWatch(clients as Redis[]);
+      await replicated?.begin(sentinels?.reports);
       const store = new RedisStore(redis, calls, options);
+      store.#sentinels = sentinels;
       await store.#losses?.begin();
       await checkParameters(redis, { shards, groups });
       await store.#primaries.begin();
       store.#newest = Math.max(...await store.#inAll("open", (group) => group.newest()));
-      if (address.kind === "sentinel") store.#sentinels = new SentinelWatch(clients as Redis[]);
       return store;
     } catch (error) {
+      sentinels?.close();
       calls.close();
       throw faultOf("store.open", error instanceof Fault ? error : calls.refusal ?? error, {
         writes: false,
@@ -200,7 +206,7 @@ export class RedisStore implements Store {
   }
 
   /** A wait for the replica holds up the commits behind it. */
-  readonly pipelineDepth = () => this.#options.durability === "replicated" ? 2 : Infinity;
+  readonly pipelineDepth = () => this.#calls.isWaiting ? 2 : Infinity;
 
   async apply(batch: readonly Write[]): Promise<readonly WriteOutcome[]> {
     checkBatch(batch, this.#spread.shards);

@@ -17,14 +17,10 @@ export const REDIS: StoreKind = {
     "sentinelPasswordFile",
     "tls",
     "durability",
-    "replicas",
     "groups",
     "acceptDataLoss",
   ],
-  *settingProblems({ url, tls, sentinelPasswordFile, durability, replicas }) {
-    if (replicas && durability !== "replicated") {
-      yield { setting: "replicas", message: 'needs store.durability "replicated"' };
-    }
+  *settingProblems({ url, tls, sentinelPasswordFile }) {
     if (tls && !url.startsWith("rediss")) {
       yield { setting: "tls", message: "needs a store.url that begins with rediss" };
     }

@@ -10,12 +10,11 @@
  * @module
  */
 import { Buffer } from "node:buffer";
-import type { Redis } from "../../../deps.ts";
 import { Fault } from "../../../fault.ts";
 import { REDIS_CALLS_MAX } from "../../../limits.ts";
 import type { RedisClient } from "./connection.ts";
 import { faultOf } from "./faults.ts";
-import { ReplicatedCommits } from "./replicated_commits.ts";
+import type { ReplicatedCommits } from "./replicated_commits.ts";
 import type { ScriptName } from "../scripts.ts";
 
 /** An argument of a script. */
@@ -46,23 +45,27 @@ export class RedisCalls {
   /** Why the last attempt to connect failed; undefined: it did not. */
   refusal: Error | undefined;
 
-  /** `committing`: a separate client for commits, which are acknowledged when `replicas` have them, too. */
-  constructor(redis: RedisClient, committing: Redis | null, replicas: number | null = null) {
+  /** `replicated`: null if commits wait for no replica. */
+  constructor(redis: RedisClient, replicated: ReplicatedCommits | null) {
     this.#redis = redis;
     for (const event of ["ready", "+node"]) redis.on(event, () => this.connections++);
-    for (const client of committing === null ? [redis] : [redis, committing]) {
+    for (const client of replicated === null ? [redis] : [redis, replicated.redis]) {
       // The server's reason for refusing the connection; a failed command only says that there is none.
       client.on("error", (error: Error & { lastNodeError?: Error }) => {
         this.refusal = error.lastNodeError ?? error;
       });
       client.on("ready", () => this.refusal = undefined);
     }
-    this.#replicated = committing &&
-      new ReplicatedCommits(committing, { reading: redis as Redis, replicas });
+    this.#replicated = replicated;
   }
 
   get waitsForReplicas(): boolean {
     return this.#replicated !== null;
+  }
+
+  /** Whether there is a replica to wait for at present. */
+  get isWaiting(): boolean {
+    return this.#replicated?.isWaiting ?? false;
   }
 
   /** `connections`, with those of the client for commits. */
@@ -78,9 +81,13 @@ export class RedisCalls {
   ): Promise<unknown> {
     const method = `${name}Buffer` as const;
     const run = (this.#redis as unknown as Record<typeof method, Script>)[method];
-    return this.command(op, (redis) => {
-      return run.call(redis, prefix, prefix + ABSENT, ...args.map(sendable));
-    });
+    const keys = [prefix, prefix + ABSENT] as const;
+    const ask = (redis: RedisClient) => run.call(redis, ...keys, ...args.map(sendable));
+    const replicated = this.#replicated;
+    return this.command(
+      op,
+      replicated?.confirms(op) ? () => replicated.commit(op, keys, ask) : ask,
+    );
   }
 
   /** Sends a command; rejects with a `Fault` (`store.<op>`). */
@@ -94,8 +101,7 @@ export class RedisCalls {
     }
     this.#calls++;
     try {
-      if (!this.#replicated?.confirms(op)) return await ask(this.#redis);
-      return await this.#replicated.commit(op, ask);
+      return await ask(this.#redis);
     } catch (error) {
       throw faultOf(`store.${op}`, error, { writes: WRITES.has(op), refusal: this.refusal });
     } finally {

@@ -150,6 +150,13 @@ function hearRefusals(cluster: Cluster): Cluster {
   return cluster;
 }
 
+/** The client of the primary that has `slot`, as far as `redis` knows. */
+export function primaryOf(redis: RedisClient, slot: number): Redis | undefined {
+  if (redis instanceof Redis) return redis;
+  const address = redis.slots[slot]?.[0];
+  return redis.nodes("master").find(({ options }) => `${options.host}:${options.port}` === address);
+}
+
 /** The IP address and port that a client is connected to. */
 export function serverOf({ stream }: Redis): string {
   return `${stream.remoteAddress} ${stream.remotePort}`;

@@ -8,9 +8,9 @@
  * @module
  */
 import type { Timer } from "../../../clock.ts";
-import { Redis } from "../../../deps.ts";
+import type { Redis } from "../../../deps.ts";
 import { systemClock } from "../../../system/system_clock.ts";
-import { duplicateOf, type RedisClient } from "./connection.ts";
+import { duplicateOf, primaryOf, type RedisClient } from "./connection.ts";
 import { refusalCode } from "./faults.ts";
 
 /** Without a ping for so long, it is closed, ms. */
@@ -34,7 +34,7 @@ export class PingConnection {
   async ping(): Promise<void> {
     this.#idle?.cancel();
     this.#idle = systemClock.after(IDLE_MS, () => this.close());
-    const primary = this.#primary;
+    const primary = primaryOf(this.redis, this.slot);
     if (primary?.status === "ready" && (this.#own?.status ?? "end") === "end") this.#open(primary);
     const client = this.#own?.status === "ready" ? this.#own : primary ?? this.redis;
     await client.ping().catch((error: Error) => {
@@ -48,15 +48,6 @@ export class PingConnection {
     this.#idle?.cancel();
     this.#own?.disconnect();
     this.#own = undefined;
-  }
-
-  get #primary(): Redis | undefined {
-    const { redis } = this;
-    if (redis instanceof Redis) return redis;
-    const address = redis.slots[this.slot]?.[0];
-    return redis.nodes("master").find(({ options }) =>
-      `${options.host}:${options.port}` === address
-    );
   }
 
   #open(primary: Redis): void {

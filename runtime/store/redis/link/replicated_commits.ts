@@ -1,36 +1,70 @@
 /**
- * ReplicatedCommits: commits that are acknowledged when a replica has them, too.
+ * ReplicatedCommits: commits that are acknowledged when the replicas that could be promoted have them, too.
  *
- * Intuition: a connection that waits for a replica is blocked meanwhile, so commits have one of their own: sessions are
- * renewed however long replicas are unreachable.
+ * Intuition: a connection that waits for a replica is blocked meanwhile, so commits have one of their own to each
+ * primary: sessions are renewed however long replicas are unreachable.
  *
- * Invariants: redis.RC1. A commit is confirmed on the connection that wrote it: another one's WAIT knows nothing of it.
- * redis.RC2. With a number of replicas, no job starts on an unconfirmed write: its shard is acquired again before that
- * write is read back, and this must be confirmed, too.
+ * Invariants: redis.RC2. No job starts on a write that a replica which could be promoted lacks: its shard is acquired
+ * again before that write is read back, and this must be confirmed, too.
  * redis.RC3. A batch that changes nothing writes all the same, because its outcomes may rest on unconfirmed writes, and
  * since Redis 7.2 WAIT covers only the connection's own.
  * @module
  */
-import type { Redis } from "../../../deps.ts";
+import { Cluster, type Redis } from "../../../deps.ts";
 import { Fault } from "../../../fault.ts";
-import { REDIS_REPLICA_LOOK_MS, REDIS_REPLICATE_MS } from "../../../limits.ts";
-import { serverOf } from "./connection.ts";
+import { REDIS_REPLICA_LOOK_MS } from "../../../limits.ts";
+import { systemClock } from "../../../system/system_clock.ts";
+import type { Durability } from "../../kind.ts";
+import { slotOf } from "../group_mapping.ts";
+import type { RedisAddress } from "./address.ts";
+import { primaryOf, type RedisClient, serverOf } from "./connection.ts";
+import { faultOf, refusalCode } from "./faults.ts";
+import { ReplicaWait } from "./replica_wait.ts";
+import type { SentinelReports } from "./sentinel_reports.ts";
+import { primariesOf } from "./store_check.ts";
 
-/** Commits on a connection of their own. */
+export interface ReplicatedOptions {
+  /** The other client. */
+  readonly reading: RedisClient;
+  /** Without a replica, nothing is acknowledged, but accepted jobs go on. */
+  readonly requiresReplica: boolean;
+  readonly warn: (message: string) => void;
+}
+
+/** The keys of a script: its group's prefix, and another one. */
+type ScriptKeys = readonly [prefix: string, other: string];
+
+const REDIRECTIONS: readonly unknown[] = ["MOVED", "ASK", "TRYAGAIN"];
+
+/** Nothing says whether the replicas of a single server are ever promoted. */
+export function waitsForReplicas({ kind }: RedisAddress, durability: Durability): boolean {
+  return durability === "replicated" || durability === "auto" && kind !== "single";
+}
+
 export class ReplicatedCommits {
   /** How often the client has connected. */
   connections = 0;
-  /** The WAIT under way. */
-  #waiting: Promise<number> | undefined;
-  /** Shorter after a commit without a replica: accepted jobs go on, though each step is read again after this wait. */
-  #waitMs: number = REDIS_REPLICATE_MS;
+  readonly #waits = new WeakMap<Redis, ReplicaWait>();
+  #sentinels: SentinelReports | undefined;
+  #timer: ReturnType<typeof setInterval> | undefined;
 
-  /** `reading`: the other client. `replicas`: how many must confirm; null: one, and accepted jobs go on without it. */
-  constructor(
-    private readonly redis: Redis,
-    private readonly options: { readonly reading: Redis; readonly replicas: number | null },
-  ) {
-    redis.on("ready", () => this.connections++);
+  constructor(readonly redis: RedisClient, private readonly options: ReplicatedOptions) {
+    for (const event of ["ready", "+node"]) redis.on(event, () => this.connections++);
+  }
+
+  /** Once the client is connected. */
+  async begin(sentinels: SentinelReports | undefined): Promise<void> {
+    this.#sentinels = sentinels;
+    const look = () => primariesOf(this.redis).map((one) => this.#waitOf(one).look());
+    // After a look that fails, the last count holds.
+    this.#timer = setInterval(() => Promise.allSettled(look()), REDIS_REPLICA_LOOK_MS);
+    await Promise.all(look());
+  }
+
+  /** Whether commits wait at present. */
+  get isWaiting(): boolean {
+    return this.options.requiresReplica ||
+      primariesOf(this.redis).some((one) => this.#waits.get(one)?.hasReplicas);
   }
 
   /**
@@ -38,39 +72,81 @@ export class ReplicatedCommits {
    * when they are missing: a session lapses, an expired actor is deleted again.
    */
   confirms(op: string): boolean {
-    return op === "apply" || op === "confirm" || op === "acquire" && this.options.replicas !== null; // (redis.RC2)
+    return op === "apply" || op === "confirm" || op === "acquire"; // (redis.RC2)
   }
 
-  /** Sends a command and waits for the replicas; without them rejects with a `timeout` Fault. */
-  async commit<Answer>(op: string, ask: (redis: Redis) => Promise<Answer>): Promise<Answer> {
-    const connection = this.connections;
-    const answer = await ask(this.redis);
-    const wanted = this.options.replicas ?? 1;
-    // Answers come in order, so a WAIT that is still unanswered runs after this command, and covers it.
-    this.#waiting ??= this.redis.wait(wanted, this.#waitMs).finally(() =>
-      this.#waiting = undefined
-    );
-    const replicas = await this.#waiting;
-    if (op !== "apply") this.#checkSameServer(op);
-    this.#waitMs = replicas >= wanted ? REDIS_REPLICATE_MS : REDIS_REPLICA_LOOK_MS;
-    if (replicas >= wanted && this.connections === connection) return answer; // (redis.RC1)
-    const who = wanted === 1
-      ? "no replica has"
-      : `fewer than ${wanted} replicas (store.replicas) have`;
-    const message = `${who} confirmed the write; it may be lost with the primary`;
-    throw new Fault(`store.${op}`, "timeout", { message });
-  }
-
-  /** After a failover, `reading` may still be at the old primary, which has unconfirmed writes (redis.RC2). */
-  #checkSameServer(op: string): void {
-    const { reading } = this.options;
-    // Without Sentinels, two addresses may be those of one proxy.
-    if (!reading.options.sentinels || serverOf(reading) === serverOf(this.redis)) return;
+  /** Runs a script and waits for the replicas; without them rejects with a `timeout` Fault. */
+  async commit<Answer>(
+    op: string,
+    keys: ScriptKeys,
+    ask: (redis: Redis) => Promise<Answer>,
+  ): Promise<Answer> {
+    const { redis } = this;
+    const [primary, answer] = redis instanceof Cluster
+      ? await askPrimary(redis, { op, keys }, ask)
+      : [redis, await ask(redis)];
+    try {
+      await this.#waitOf(primary).confirm(Number(this.options.requiresReplica && op !== "acquire"));
+    } catch (error) {
+      const message = `${(error as Error).message}; it may be lost with the primary`;
+      throw new Fault(`store.${op}`, "timeout", { message });
+    }
+    if (op === "apply" || this.#readsFrom(primary, keys)) return answer;
     const message = "this node is connected to two Redis servers; it waits for the failover to end";
     throw new Fault(`store.${op}`, "timeout", { message });
   }
 
   close(): void {
+    clearInterval(this.#timer);
     this.redis.disconnect();
   }
+
+  #waitOf(primary: Redis): ReplicaWait {
+    return this.#waits.getOrInsertComputed(primary, () =>
+      new ReplicaWait(primary, {
+        clock: systemClock,
+        sentinels: this.#sentinels,
+        isClustered: this.redis instanceof Cluster,
+        warn: this.options.warn,
+      }));
+  }
+
+  /** After a failover, `reading` may still be at the old primary, which has unconfirmed writes (redis.RC2). */
+  #readsFrom(primary: Redis, keys: ScriptKeys): boolean {
+    const { reading } = this.options;
+    if (reading instanceof Cluster) {
+      const { host, port } = primary.options;
+      return reading.slots[slotOfKeys(keys)]?.[0] === `${host}:${port}`;
+    }
+    // Without Sentinels, two addresses may be those of one proxy.
+    return !reading.options.sentinels || serverOf(reading) === serverOf(primary);
+  }
+}
+
+function slotOfKeys([prefix]: ScriptKeys): number {
+  return slotOf(prefix.slice(1, -1));
+}
+
+/**
+ * The client of a cluster doesn't tell which server has answered, so the script goes to the primary directly. When that
+ * isn't known, a read lets the client find it.
+ */
+async function askPrimary<Answer>(
+  cluster: Cluster,
+  { op, keys }: { readonly op: string; readonly keys: ScriptKeys },
+  ask: (redis: Redis) => Promise<Answer>,
+): Promise<[Redis, Answer]> {
+  const slot = slotOfKeys(keys);
+  const known = primaryOf(cluster, slot);
+  try {
+    if (known?.status === "ready") return [known, await ask(known)];
+  } catch (error) {
+    if (!REDIRECTIONS.includes(refusalCode((error as Error).message))) throw error;
+  }
+  await cluster.exists(...keys).catch((error) => {
+    throw faultOf(`store.${op}`, error, { writes: false });
+  });
+  const found = primaryOf(cluster, slot);
+  if (found !== undefined) return [found, await ask(found)];
+  throw new Fault(`store.${op}`, "unavailable", { message: `Redis: slot ${slot} has no primary` });
 }
