@@ -7,7 +7,7 @@
  */
 import { type Fault, LockFault } from "../../runtime/fault.ts";
 import { WRITES_PENDING_MAX } from "../../runtime/limits.ts";
-import { riskOf } from "../../runtime/store/data_loss.ts";
+import { riskOf } from "../../runtime/data_loss.ts";
 import { RETRY_AFTER_S } from "../limits.ts";
 import type { FieldError } from "../schemas/validate.ts";
 

@@ -36,7 +36,7 @@ import { Fault, InvariantError, unreachable } from "../fault.ts";
 import type { ActorId, ShardId } from "../ids.ts";
 import { STORE_RETRY_MAX_MS } from "../limits.ts";
 import type { Draft, DueEntry, Snapshot } from "../snapshot.ts";
-import { riskOf } from "../store/data_loss.ts";
+import { riskOf } from "../data_loss.ts";
 import type { Transition } from "../store/port.ts";
 import { type Directive, type RestartHistory, supervise } from "../supervision/policy.ts";
 import { UNKNOWN_KIND, UnreadableRecord } from "../unreadable.ts";

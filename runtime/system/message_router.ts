@@ -16,7 +16,7 @@ import { Fault } from "../fault.ts";
 import { type ActorId, type ShardId, shardOf } from "../ids.ts";
 import { ASK_DEADLINE_MS } from "../limits.ts";
 import type { ShardOwnership } from "../shards/shard_ownership_driver.ts";
-import { newWorkRefused } from "../store/data_loss.ts";
+import { newWorkRefused } from "../data_loss.ts";
 import type { GroupCommit } from "../store/group_commit.ts";
 import { TimeoutQueue } from "../timeout_queue.ts";
 import type { Directory } from "./directory.ts";

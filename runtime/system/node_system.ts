@@ -26,7 +26,7 @@ import type { Description } from "../roster/session_notes.ts";
 import type { NextOwnerOf } from "../shards/owned_shards.ts";
 import { ShardOwnership } from "../shards/shard_ownership_driver.ts";
 import { type Draft, type DueEntry, insertedEntry, type Snapshot } from "../snapshot.ts";
-import { riskOf } from "../store/data_loss.ts";
+import { riskOf } from "../data_loss.ts";
 import { type CommitTiming, GroupCommit } from "../store/group_commit.ts";
 import type { Claimant, FindQuery, LabelsQuery, LoadOptions, Store } from "../store/port.ts";
 import { type DeadLetter, DeadLetters } from "../supervision/dead_letters.ts";

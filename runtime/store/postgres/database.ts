@@ -7,7 +7,7 @@
  */
 import { Fault } from "../../fault.ts";
 import { error, type Finding, note, warning } from "../../finding.ts";
-import { withWaiver } from "../data_loss.ts";
+import { withWaiver } from "../../data_loss.ts";
 import { ServerWatch } from "../server_watch.ts";
 import type { OpenRequest } from "../open_request.ts";
 import { Link, type Row, type Statement } from "./link/link.ts";

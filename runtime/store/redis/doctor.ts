@@ -23,7 +23,7 @@ import {
   reasonOf,
   warning,
 } from "../../finding.ts";
-import { withWaiver } from "../data_loss.ts";
+import { withWaiver } from "../../data_loss.ts";
 import type { StoreSettings } from "../kind.ts";
 import { checkServerClock } from "../server_clock_driver.ts";
 

@@ -39,7 +39,7 @@ import {
   needsRoom,
 } from "../batch.ts";
 import { decodeCursor, encodeCursor } from "../cursor.ts";
-import { newWorkRefused } from "../data_loss.ts";
+import { newWorkRefused } from "../../data_loss.ts";
 import type {
   AcquireOutcome,
   Claimant,

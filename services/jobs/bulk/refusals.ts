@@ -3,7 +3,7 @@
  * @module
  */
 import { Fault } from "../../../runtime/fault.ts";
-import { riskOf } from "../../../runtime/store/data_loss.ts";
+import { riskOf } from "../../../runtime/data_loss.ts";
 import type { Unmet } from "../requests.ts";
 
 export interface RefusalGroup {

@@ -12,7 +12,7 @@ import { Cluster, type Redis } from "../../../deps.ts";
 import { Fault } from "../../../fault.ts";
 import { REDIS_SETTINGS_CHECK_MS } from "../../../limits.ts";
 import { systemClock } from "../../../system/system_clock.ts";
-import { withWaiver } from "../../data_loss.ts";
+import { withWaiver } from "../../../data_loss.ts";
 import type { RedisClient } from "./connection.ts";
 import { primariesOf } from "./store_check.ts";
 

@@ -4,8 +4,8 @@
  * A running store then takes no new work, just as a full one (store.S9), so that what it has accepted can still end.
  * @module
  */
-import { Fault } from "../fault.ts";
-import { reasonOf } from "../finding.ts";
+import { Fault } from "./fault.ts";
+import { reasonOf } from "./finding.ts";
 
 /** Tells the fault from that of a full store. Unlike a class, it reaches other nodes. */
 const OP = "store.safety";
