@@ -121,8 +121,6 @@ export function createTestNode<
   const time = new TimeKeeper(world, { patienceMs });
   const connection: RequesterOptions = {
     url: "http://localhost",
-    // A test can't set this option, so it gets no advice about it.
-    bigint: false,
     fetch: (input, init) => files.afterStart(() => time.fetch(new Request(input, init))),
     wait: (ms) => files.afterStart(() => time.pause(Math.ceil(ms))),
   };

@@ -113,7 +113,6 @@ export function clientOptions(asking: GlobalArguments, world: World): ClientOpti
     url: nodeUrls(asking.url),
     fetch: world.fetch,
     wait: world.wait,
-    bigint: true,
     ...(key !== undefined && { key }),
   };
 }

@@ -642,8 +642,8 @@ export interface JobDefinition<Payload = unknown, Result = unknown, Name extends
   /** `inline` runs in the node's own process, for trusted code only. Default: `worker`. */
   readonly isolation?: "worker" | "inline";
   /**
-   * `true`: whole numbers beyond ±(2^53 - 1) come as BigInt, in the payload and wherever else the handler reads JSON.
-   * Otherwise they are rounded, as by `JSON.parse`; the job's log says so, unless this is `false`.
+   * By default, an integer arrives as a BigInt only if a number would change its digits. `true`: all beyond ±(2^53 - 1)
+   * do. `false`: they are rounded, as by `JSON.parse`.
    */
   readonly bigint?: boolean;
   /** Has no effect: every handler is strict. */

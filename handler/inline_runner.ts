@@ -17,7 +17,7 @@ import { JsonPart } from "../runtime/json/part.ts";
 import { attemptOf, createContext } from "./attempt/context.ts";
 import { failureOf } from "./attempt/failure.ts";
 import { encodeResult } from "./attempt/json.ts";
-import { type BigIntChoice, parseForeignJson } from "./attempt/bigint_json.ts";
+import { type BigIntChoice, parseValue } from "../runtime/json/values.ts";
 import type { ContextParts } from "./attempt/parts.ts";
 import type { CodeSpans } from "./attempt/spans.ts";
 import { type Lap, Stopwatch } from "./attempt/stopwatch.ts";
@@ -186,8 +186,7 @@ export class InlineRunner {
     try {
       const { payload: text, submitter, exclusive: isAtMostOnce } = attempt.order;
       ctx = attempt.ctx = this.#contextOf(attempt, code);
-      const { log } = ctx;
-      const payload = parseForeignJson({ text, what: "the payload", bigint, log });
+      const payload = parseValue(text, bigint);
       const job = { queue: submitter?.queue, series: submitter?.series, isAtMostOnce };
       const value = attempt.ending.result = await (attempt.order.waits === undefined
         ? run(ctx, payload, text, job)

@@ -3,7 +3,7 @@
  * @module
  */
 import { merged } from "../../sdk/typescript/client/action_counts.ts";
-import { writeJson } from "../../sdk/typescript/client/json_text.ts";
+import { stringifyValue } from "../../runtime/json/values.ts";
 import type { Query } from "../../sdk/typescript/client/address.ts";
 import { FILTER, FILTER_MEANINGS, jobFilter } from "../arguments/job_filter.ts";
 import {
@@ -40,9 +40,9 @@ const search: RunProgram = async (plan, world) => {
     });
     const rows = jobs.map((
       { id, state, name, error, payload },
-    ) => [id, state, name, errorLine(error) || writeJson(payload).slice(0, 200)]);
+    ) => [id, state, name, errorLine(error) || stringifyValue(payload).slice(0, 200)]);
     if (rows.length > 0) {
-      world.print(plan.json ? jobs.map((job) => writeJson(job)).join("\n") : table(rows));
+      world.print(plan.json ? jobs.map((job) => stringifyValue(job)).join("\n") : table(rows));
     }
     left -= jobs.length;
     if (cursor === null) {

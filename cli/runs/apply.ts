@@ -15,7 +15,7 @@ import {
   RefusedError,
 } from "../../sdk/typescript/client.ts";
 import { isTransient } from "../../sdk/typescript/client/failures.ts";
-import { writeJson } from "../../sdk/typescript/client/json_text.ts";
+import { stringifyValue } from "../../runtime/json/values.ts";
 import { EXIT, type RunProgram } from "../command.ts";
 import { connect } from "../connection.ts";
 import { requestFields } from "../../services/import/exported.ts";
@@ -194,5 +194,5 @@ export async function storedSchedule(
 
 /** The part of a schedule that was asked for, to compare. */
 function asked(schedule: Document): string {
-  return writeJson(requestFields(schedule));
+  return stringifyValue(requestFields(schedule));
 }

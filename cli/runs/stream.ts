@@ -8,7 +8,7 @@
  * @module
  */
 import { keptAfter, type StreamChunk } from "../../sdk/typescript/client/job_stream.ts";
-import { writeJson } from "../../sdk/typescript/client/json_text.ts";
+import { stringifyValue } from "../../runtime/json/values.ts";
 import { isFinal } from "../../sdk/typescript/client/shapes.ts";
 import { EXIT, type RunProgram } from "../command.ts";
 import { connect } from "../connection.ts";
@@ -24,7 +24,7 @@ export const stream: RunProgram = async (plan, world) => {
   let state = "";
   if (plan.json) {
     for await (const event of events) {
-      world.print(writeJson(event));
+      world.print(stringifyValue(event));
       if (event.type === "end") state = event.state;
     }
     return state === "completed" ? EXIT.done : EXIT.refused;
@@ -87,7 +87,7 @@ class ChunkText {
     if (value === "") return;
     if (step !== this.#step || typeof value !== "string") this.endLine();
     this.#step = step;
-    const text = this.#half + (typeof value === "string" ? value : `${writeJson(value)}\n`);
+    const text = this.#half + (typeof value === "string" ? value : `${stringifyValue(value)}\n`);
     this.#half = /[\r\ud800-\udbff]$/.exec(text)?.[0] ?? "";
     this.#isInLine = !text.endsWith("\n");
     this.write(text.slice(0, text.length - this.#half.length));

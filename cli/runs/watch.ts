@@ -4,7 +4,7 @@
  * Exit code: 0 when the job has completed, 1 when it ended otherwise.
  * @module
  */
-import { writtenNumber } from "../../runtime/json/numbers.ts";
+import { stringifyValue } from "../../runtime/json/values.ts";
 import type { JobEvent, JobHandle } from "../../sdk/typescript/client.ts";
 import {
   type Answer,
@@ -49,14 +49,14 @@ async function watchOne(
     const { result, error } = hasOutcome ? await readJob(id, plan, world) : {};
     if (plan.json) {
       world.print(
-        jsonOf({
+        stringifyValue({
           ...event,
           ...(result !== undefined && { result }),
           ...(error != null && { error }),
         }),
       );
     } else {
-      if (result != null) world.print(`result: ${jsonOf(result)}`);
+      if (result != null) world.print(`result: ${stringifyValue(result)}`);
       if (state === "failed" && error != null) world.print(`error: ${errorLine(error)}`);
       world.print(lineOfOne(event));
     }
@@ -90,7 +90,7 @@ async function watchAll(plan: ProgramPlan, world: World): Promise<ExitCode> {
     const wanted = [[state, job.state], [name, job.name], [queue, job.queue]]
       .every(([asked, is]) => asked === undefined || asked === is);
     if (!wanted) continue;
-    world.print(plan.json ? jsonOf(job) : lineOfMany(job));
+    world.print(plan.json ? stringifyValue(job) : lineOfMany(job));
     if (--left <= 0) break;
   }
   return EXIT.done;
@@ -111,11 +111,6 @@ async function tellWhyItWaits(
   }
 }
 
-/** The client reads large integers as BigInts. */
-function jsonOf(value: unknown): string {
-  return JSON.stringify(value, (_key, one) => typeof one === "bigint" ? writtenNumber(one) : one);
-}
-
 function lineOfOne(event: JobEvent): string {
   return `${event.at}  ${event.state}  ${attemptText(event)}`;
 }
@@ -129,7 +124,7 @@ function attemptText({ attempt, progress, status, fanOuts = [] }: JobEvent): str
   return [
     `attempt ${attempt}`,
     progress !== null && `${progress} %`,
-    status !== undefined && jsonOf(status),
+    status !== undefined && stringifyValue(status),
     ...fanOuts.map(({ name, total, completed, failed, skipped }) =>
       `${name}: ${completed + failed} of ${total} ended${skipped ? `, ${skipped} skipped` : ""}`
     ),

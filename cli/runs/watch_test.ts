@@ -110,3 +110,10 @@ Deno.test("watch exits with 3 if no node answers, and names the address", async 
     assert.match(complaints.join(), /^cannot reach http:\S+: connection refused/);
   }
 });
+
+Deno.test("watch ID prints long integers, NaN and the infinities as they are stored", async () => {
+  const event =
+    `{"at":"${AT}","state":"cancelled","status":[1970670598291982290,1e999,{"NaN":0e0}]}`;
+  const answer = new Response(`event: job\nid: 1\ndata: ${event}\n\n`);
+  assert.deepEqual((await watched(["j1", "--json"], answer)).printed, [event]);
+});

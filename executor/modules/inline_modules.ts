@@ -27,7 +27,7 @@ import { ORRERY_URL } from "./orrery_url.ts";
 export interface InlineModule {
   readonly code: HandlerCode;
   readonly run: InlineRun;
-  /** Whether long whole numbers are passed as BigInt; absent: the handler does not declare it. */
+  /** The handler's option. */
   readonly bigint: boolean | undefined;
   readonly unwind: Unwind | undefined;
   readonly retry: RetryWithClasses | undefined;

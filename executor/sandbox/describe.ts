@@ -109,7 +109,13 @@ function rawDescription(definition: unknown): RawDescription {
 /** `value` as JSON sees it; `[function]` and similar texts for values that JSON cannot hold. */
 function plain(value: unknown): unknown {
   try {
-    const options = { charsMax: FIELD_CHARS_MAX, what: "a field", lost() {} };
+    const options = {
+      charsMax: FIELD_CHARS_MAX,
+      what: "a field",
+      lost() {},
+      readBack: { bigint: false },
+      nonFinite: () => "null",
+    };
     return typeof value === "function" || typeof value === "symbol"
       ? `[${typeof value}]`
       : JSON.parse(encodeJson(value, options));

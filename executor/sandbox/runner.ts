@@ -20,7 +20,7 @@ import { PrintedLines } from "../../handler/attempt/log.ts";
 import { abortOf, type StopReason } from "../../handler/attempt/outcomes.ts";
 import type { AttemptFacts } from "../../handler/attempt/parts.ts";
 import { AbortController, Error, List, Map, Promise } from "../../handler/attempt/primordials.ts";
-import { type BigIntChoice, parseForeignJson } from "../../handler/attempt/bigint_json.ts";
+import { type BigIntChoice, parseValue } from "../../runtime/json/values.ts";
 import type { CodeSpans } from "../../handler/attempt/spans.ts";
 import { type Lap, Stopwatch } from "../../handler/attempt/stopwatch.ts";
 import { Neighbours } from "../../handler/replay/patience.ts";
@@ -223,11 +223,8 @@ export class Runner {
     try {
       const handler = this.#handlers.get(attempt.order.name);
       if (handler?.kind !== "loaded") throw handler?.error ?? new Error("its module is not loaded");
-      const { bigint } = handler;
       const ctx = attempt.ctx = this.#contextOf(attempt, handler);
-      const { log } = ctx;
-      const text = attempt.order.payload;
-      const payload = parseForeignJson({ text, what: "the payload", bigint, log });
+      const payload = parseValue(attempt.order.payload, handler.bigint);
       const value = await (attempt.order.waits === undefined
         ? handler.run(ctx, payload)
         : attemptOf(ctx).replay(() =>

@@ -59,10 +59,10 @@ Deno.test("Runner calls the handler with its payload and reports the result", as
   assert.deepEqual(outcomeOf(await collect()), { kind: "ok", result: '{"got":{"a":1}}' });
 });
 
-Deno.test("Runner passes long whole numbers as the handler declares, and reports when they were rounded", async () => {
+Deno.test("Runner passes long whole numbers as the handler declares", async () => {
   const payload = '{"id":1970670598291982290}';
   for (
-    const [bigint, id] of [[true, "bigint"], [false, "number"], [undefined, "number"]] as const
+    const [bigint, id] of [[true, "bigint"], [false, "number"], [undefined, "bigint"]] as const
   ) {
     const { start, collect } = setup(
       (_ctx, { id }: { id: unknown }) => typeof id,
@@ -70,11 +70,7 @@ Deno.test("Runner passes long whole numbers as the handler declares, and reports
       bigint,
     );
     start(0, { payload });
-    const reports = await collect();
-    assert.deepEqual(outcomeOf(reports.slice(-1)), { kind: "ok", result: `"${id}"` });
-    const told = reports.slice(0, -1).map((report) => JSON.stringify(report)).join();
-    if (bigint === undefined) assert.match(told, /id in the payload is 1970670598291982290/);
-    else assert.equal(told, "");
+    assert.deepEqual(outcomeOf(await collect()), { kind: "ok", result: `"${id}"` });
   }
 });
 
@@ -238,12 +234,12 @@ Deno.test("Runner adds printed text to the log of its attempt, line by line, wit
 Deno.test("Runner logs what a result loses, and how retryAfter was taken", async () => {
   const { start, collect } = setup((_ctx, payload) => {
     if (payload === "fail") throw Object.assign(new Error("busy"), { retryAfter: 4 });
-    return { rate: NaN };
+    return { at: new Date(NaN) };
   });
   start(0);
   assert.match(
     JSON.stringify(await collect()),
-    /the result contains NaN at `rate`, which is written as null/,
+    /the result contains an invalid date at `at`, which is written as null/,
   );
   start(1, { payload: '"fail"' });
   assert.match(JSON.stringify(await collect()), /read as 4 ms/);

@@ -5,6 +5,7 @@
  */
 import { scheduleList, type WorkerHandler } from "../../actors/declaration/worker_handler.ts";
 import { JsonPart, parseWithParts } from "../../runtime/json/part.ts";
+import { parseWithDigitsAsText } from "../../runtime/json/values.ts";
 
 interface Schedule {
   readonly payload?: unknown;
@@ -15,9 +16,9 @@ interface Work {
   worker?: { readonly handlers?: unknown } | null;
 }
 
-/** Parses a request as `JSON.parse` does, except that these payloads become {@link JsonPart}s. */
+/** Parses a request, in which these payloads become {@link JsonPart}s, and the long integers of errors text. */
 export function parseWork(text: string): unknown {
-  const work: Work | null = JSON.parse(text);
+  const work = parseWithDigitsAsText(text) as Work | null;
   const handlers = work?.worker?.handlers;
   if (!Array.isArray(handlers) || !handlers.some((one) => hasPayload(one?.schedule))) {
     return work;

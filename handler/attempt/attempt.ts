@@ -218,7 +218,7 @@ export class Attempt implements StepHost, CheckpointHost {
   setStatus(value: unknown): void {
     const isOld = this.isRepeated || this.#hasHistory && !this.isInStep && this.guard.isRepeating;
     try {
-      const status = encodeJson(value, { charsMax: STATUS_CHARS_MAX, what: "it", digits: true });
+      const status = encodeJson(value, { charsMax: STATUS_CHARS_MAX, what: "it" });
       this.steps.scope?.noteStatus(status);
       if (!isOld) this.status.set(status);
       else if (this.#hasJustResumed) this.status.defer(status);
@@ -439,7 +439,7 @@ export class Attempt implements StepHost, CheckpointHost {
     try {
       if (this.steps.current !== undefined) throw new Error("a step can't call it");
       if (this.#next !== undefined) throw new Error(`it was called twice: ${RETURN_IT}`);
-      this.#next = encodeValue(payload, this, { what: "the payload", digits: true });
+      this.#next = encodeValue(payload, this, { what: "the payload" });
       return CONTINUES;
     } catch (cause) {
       throw this.#refuseToContinue(reportOf(cause).message);

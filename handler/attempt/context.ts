@@ -18,7 +18,7 @@ import { encodeJson, lostIfRepeated } from "./json.ts";
 import { handlerName, signalName } from "./names.ts";
 import type { AttemptFacts, ContextParts } from "./parts.ts";
 import { createPostpone } from "./postpone.ts";
-import { parseForeignJson } from "./bigint_json.ts";
+import { parseValue } from "../../runtime/json/values.ts";
 import { Date, defineGetter } from "./primordials.ts";
 import { createSubmit } from "./submit.ts";
 
@@ -86,7 +86,7 @@ export function createContext(facts: AttemptFacts, parts: ContextParts): Handler
       const text = encodeJson(value, {
         charsMax: CHECKPOINT_CHARS_MAX,
         what: "the checkpoint",
-        digits: bigint === true,
+        readBack: { bigint },
         lost: lostIfRepeated(attempt.isRepeated),
       });
       const written = attempt.checkpoints.write(text, { keepLate: options?.keepLate === true });
@@ -119,7 +119,7 @@ export function createContext(facts: AttemptFacts, parts: ContextParts): Handler
   const text = facts.parents;
   if (text !== undefined) {
     let parents: unknown;
-    const get = () => parents ??= parseForeignJson({ text, what: "ctx.parents", bigint, log });
+    const get = () => parents ??= parseValue(text, bigint);
     defineGetter(ctx, "parents", get);
   }
   defineGetter(ctx, "lastCheckpoint", lastCheckpoint);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { CHECKPOINT_CHARS_MAX, LOG_LINE_CHARS_MAX } from "../../actors/job/attempt/attempt.ts";
+import { CHECKPOINT_CHARS_MAX } from "../../actors/job/attempt/attempt.ts";
 import { createContext } from "./context.ts";
 import type { AttemptFacts } from "./parts.ts";
 
@@ -117,23 +117,17 @@ Deno.test("a handler that takes BigInts gets long whole numbers back unchanged",
   ]]);
 });
 
-Deno.test("a handler that takes numbers gets an error for values that would be rounded, and a log line for rounded ones", async () => {
-  const { ctx, said } = setup({
-    parents: '{"a":{"state":"completed","result":1970670598291982290}}',
-  });
+Deno.test("a handler that accepts rounding can't store a BigInt for itself", async () => {
+  const { ctx } = setup(
+    { parents: '{"a":{"state":"completed","result":1970670598291982290}}' },
+    false,
+  );
   await assert.rejects(
     ctx.step("s", () => ({ id: 1n })),
-    /step "s" contains a bigint.*`bigint: true`/,
+    /step "s" contains a bigint.*write it as text/,
   );
   await assert.rejects(ctx.checkpoint(1n), /the checkpoint is a bigint/);
   assert.equal(ctx.parents["a"]?.result, 1970670598291982300);
-  assert.match(
-    String(said[0]?.[1]),
-    /^result in ctx\.parents is 1970670598291982290, .*`bigint: true`/,
-  );
-  const long = setup({ parents: `{"a":{"result":{"${"k".repeat(20_000)}":1970670598291982290}}}` });
-  assert.ok(long.ctx.parents["a"]);
-  assert.equal(String(long.said[0]?.[1]).length, LOG_LINE_CHARS_MAX);
 });
 
 Deno.test("two steps of one name at once hold the job, whether or not its handler waits for them", () => {

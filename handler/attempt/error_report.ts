@@ -12,6 +12,7 @@ import {
   type ErrorReport,
 } from "../../actors/job/attempt/error.ts";
 import { redact } from "../../runtime/telemetry/redact.ts";
+import { withNumbers, withNumbersAsText } from "./error_numbers.ts";
 import { PLUMBING, publicFieldsOf } from "./plain_value.ts";
 import { JSON, Object } from "./primordials.ts";
 import { readableMessage } from "./validation_message.ts";
@@ -109,7 +110,7 @@ function withoutStack(
   { stack: _, bases: _bases, details, cause, errors, ...rest }: ErrorReport,
 ): object {
   return {
-    ...details,
+    ...withNumbers(details),
     ...rest,
     ...(cause && { cause: withoutStack(cause) }),
     ...(errors && { errors: errors.map(withoutStack) }),
@@ -188,7 +189,8 @@ function factsOf(thrown: unknown): Pick<ErrorReport, "code" | "details"> {
   const details = detailsOf(thrown);
   return {
     ...(typeof code === "number" && Number.isFinite(code) && { code }),
-    ...(typeof code === "string" && code !== "" && { code: code.slice(0, NAME_CHARS_MAX) }),
+    ...((typeof code === "bigint" || typeof code === "string" && code !== "") &&
+      { code: `${code}`.slice(0, NAME_CHARS_MAX) }),
     ...(Object.keys(details).length > 0 && { details }),
   };
 }
@@ -204,9 +206,10 @@ function detailsOf(thrown: unknown): Details {
   for (const [name, value] of found) {
     // The end of a program's output is the most useful part.
     if (typeof value === "string" && value !== "") details[name] = value.slice(-TEXT_CHARS_MAX);
-    else if (typeof value === "boolean" || Number.isFinite(value)) details[name] = value;
+    else if (["boolean", "number", "bigint"].includes(typeof value)) details[name] = value;
   }
-  return redact(Object.fromEntries(Object.entries(details).slice(0, DETAILS_MAX))) as Details;
+  const kept = Object.entries(withNumbersAsText(details)).slice(0, DETAILS_MAX);
+  return redact(Object.fromEntries(kept)) as Details;
 }
 
 /** Errors are read by known fields; other thrown objects are shown completely. */

@@ -16,6 +16,11 @@ import { classesOf } from "./error_classes.ts";
 import { read, reportOf } from "./error_report.ts";
 import { handlerMarksOf } from "./retry_classes.ts";
 
+/** The engines' messages for arithmetic with a number, for `Math`, and for `JSON.stringify`. */
+const MISUSED_BIGINT = /(mix|convert a|serialize( a)?) BigInt/;
+const BIGINT_ADVICE = "an integer that a number would round arrives as a BigInt: convert it with " +
+  "String() or Number(), or set `bigint: false` on the handler to accept the rounding";
+
 /**
  * The outcome of an attempt whose handler threw `thrown`; honours `retryable: false` and `retryAfter`. `log` gets a
  * line if the latter is ambiguous.
@@ -35,6 +40,7 @@ export function failureOf(
     : readRetryAfter(read(thrown, "retryAfter"), nowMs);
   if (note !== undefined) log?.(note);
   const error = reportOf(thrown);
+  if (error.name === "TypeError" && MISUSED_BIGINT.test(error.message)) log?.(BIGINT_ADVICE);
   const marks = handlerMarksOf(thrown, retry) ?? [];
   const bases = marks.concat(classesOf(thrown)).filter((name) => name !== error.name).slice(
     0,

@@ -18,6 +18,12 @@ import {
   VALUE_BYTES_MAX,
 } from "../../actors/job/value_limit.ts";
 import { utf8Bytes } from "../../runtime/json/text.ts";
+import {
+  type BigIntChoice,
+  markedDigits,
+  nonFiniteJson,
+  parseValue,
+} from "../../runtime/json/values.ts";
 
 /** A value that cannot be kept: not JSON, or too long. Not retried: the same code would return the same. */
 export class UnserializableError extends Error {
@@ -33,8 +39,10 @@ export interface EncodeOptions {
   readonly tooLong?: () => string;
   /** Gets one line on what JSON does not keep, which is then not refused. Cycles and typed arrays still are. */
   readonly lost?: ((line: string) => void) | undefined;
-  /** True: BigInts are written as their digits; otherwise they are refused, because they would be read back as numbers. */
-  readonly digits?: boolean;
+  /** The value is read back with this choice, and its BigInts must survive that. Absent: they are plain digits. */
+  readonly readBack?: { readonly bigint: BigIntChoice } | undefined;
+  /** Writes `NaN` and the infinities. By default they are kept exactly with `lost`, and otherwise refused. */
+  readonly nonFinite?: ((value: number) => string) | undefined;
   /** True: a handler or a step has returned it. */
   readonly isReturned?: boolean;
 }
@@ -46,8 +54,7 @@ const KEPT = {
   fields: "of which only public fields are written",
   nothing: "which is left out",
 };
-const BIGINT_REFUSED =
-  "which would be read back as a number: set `bigint: true` on the handler to keep it";
+const BIGINT_REFUSED = "which would be read back as a rounded number: write it as text";
 
 /**
  * `value` as JSON text of at most `charsMax` characters; undefined becomes `null`. Throws
@@ -62,7 +69,7 @@ export function encodeJson(value: unknown, options: EncodeOptions): string {
 /** The same, but a log may show the stand-in for a hidden value. */
 export function encodeForLog(value: unknown, options: EncodeOptions): string {
   if (value === undefined || value === null) return "null";
-  const { charsMax, what, digits, lost, isReturned } = options;
+  const { charsMax, what, readBack, lost, isReturned, nonFinite = lost && nonFiniteJson } = options;
   const named = (thing: string, keys: readonly string[]) =>
     keys.length > 0
       ? `${what} contains ${thing} at \`${pathOf("", keys)}\``
@@ -80,8 +87,10 @@ export function encodeForLog(value: unknown, options: EncodeOptions): string {
       },
       isReturned,
       errorValue,
-      bigint(keys) {
-        if (digits === true) return;
+      nonFinite,
+      bigint(value, keys) {
+        if (readBack === undefined || readBack.bigint) return `${value}`;
+        if (readBack.bigint === undefined) return markedDigits(value);
         throw new UnserializableError(`${named("a bigint", keys)}, ${BIGINT_REFUSED}`);
       },
       unfit(unfit, keys) {
@@ -113,13 +122,24 @@ const MEASURED_CHARS_MAX = 2 * VALUE_BYTES_MAX;
 export function encodeValue(
   value: unknown,
   { valueBytesMax }: ValueLimit,
-  { what, digits = false, isReturned = false, lost }: Omit<EncodeOptions, "charsMax" | "tooLong">,
+  { what, readBack, nonFinite, isReturned = false, lost }: Omit<
+    EncodeOptions,
+    "charsMax" | "tooLong"
+  >,
 ): string {
   if (value === undefined || value === null) return "null";
   const tooLong = (size: number | string = `more than ${MEASURED_CHARS_MAX}`) =>
     `is longer than ${limitText(valueBytesMax)}: it has ${size}`;
   const charsMax = MEASURED_CHARS_MAX;
-  const text = encodeJson(value, { charsMax, what, tooLong, digits, isReturned, lost });
+  const text = encodeJson(value, {
+    charsMax,
+    what,
+    tooLong,
+    readBack,
+    nonFinite,
+    isReturned,
+    lost,
+  });
   if (fitsLimit(text, valueBytesMax)) return text;
   throw new UnserializableError(`${what} ${tooLong(utf8Bytes(text))}`);
 }
@@ -130,7 +150,7 @@ export function encodeResult(
   limit: ValueLimit,
   lost: (line: string) => void,
 ): string {
-  return encodeValue(value, limit, { what: "the result", digits: true, isReturned: true, lost });
+  return encodeValue(value, limit, { what: "the result", isReturned: true, lost });
 }
 
 /** The option `lost` for a call that an earlier attempt has made, perhaps under version 0.3.0, which refused less. */
@@ -138,10 +158,11 @@ export function lostIfRepeated(isRepeated: boolean): EncodeOptions["lost"] {
   return isRepeated ? () => {} : undefined;
 }
 
-/** A handler's `schedule` as the node gets it. Its payload is written, or refused, like any other. */
+/** A handler's `schedule` as the node gets it. Its payload is written like any other, but can't have long integers. */
 export function scheduleAsJson<Schedule>(schedule: Schedule): Schedule {
   const options = { charsMax: 2 * SMALL_VALUE_BYTES_MAX, what: "the handler's schedule" };
-  return JSON.parse(encodeJson(schedule, options));
+  const read = parseValue(encodeJson(schedule, options));
+  return JSON.parse(encodeJson(read, { ...options, readBack: { bigint: false } }));
 }
 
 /** The beginning of `text`, if possible all of it, whose JSON has at most `charsMax` characters. */

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { runInNewContext } from "node:vm";
-import { encodeJson, encodeResult, fitJson, UnserializableError } from "./json.ts";
+import { encodeJson, encodeResult, fitJson, scheduleAsJson, UnserializableError } from "./json.ts";
 
 const encode = (value: unknown, charsMax = 100) =>
   encodeJson(value, { charsMax, what: "the result" });
@@ -28,11 +28,20 @@ Deno.test("encodeJson() refuses values that JSON cannot hold, and names them", (
     },
   };
   for (
-    const value of [ring, 1n, { n: 1n }, () => 1, Symbol(), new Uint8Array(3), trap, thrower]
+    const value of [
+      ring,
+      NaN,
+      { n: -Infinity },
+      () => 1,
+      Symbol(),
+      new Uint8Array(3),
+      trap,
+      thrower,
+    ]
   ) {
     assert.throws(() => encode(value), UnserializableError);
   }
-  assert.throws(() => encode(1n), /the result is a bigint/);
+  assert.throws(() => encode({ a: [1 / 0] }), /the result contains Infinity at `a\[0\]`/);
   assert.throws(() => encode({ b: new ArrayBuffer(1) }), /binary data/);
 });
 
@@ -96,8 +105,7 @@ Deno.test("encodeJson() says what it refuses and where, or with `lost` what it h
     }
   }
   const cases: [unknown, string][] = [
-    [NaN, "the result is NaN"],
-    [{ a: [1 / 0] }, "the result contains Infinity at `a[0]`"],
+    [new Date(NaN), "the result is an invalid date"],
     [{ total: Promise.resolve(1) }, "the result contains a promise at `total`"],
     [new (class Euro extends Money {})(), "the result is an instance of Euro with private fields"],
     [{ age: { [Symbol.for("gt")]: 18 } }, "the result contains the key Symbol(gt) at `age`"],
@@ -115,7 +123,7 @@ Deno.test("encodeJson() says what it refuses and where, or with `lost` what it h
 
 Deno.test("encodeResult() tells of many losses in one line, and of methods in none", () => {
   const lines: string[] = [];
-  encodeResult(Array(8).fill(NaN), {}, (line) => lines.push(line));
+  encodeResult(Array(8).fill(new Date(NaN)), {}, (line) => lines.push(line));
   assert.match(lines.join("\n"), /^.*`\[0\]`.*`\[4\]`, which is written as null; and 3 more$/);
   const handle = { id: 1, cancel() {}, [Symbol.dispose]() {} };
   assert.equal(encodeResult(handle, {}, assert.fail), '{"id":1}');
@@ -163,12 +171,20 @@ Deno.test("encodeJson() leaves out the stack and the request in an HTTP client's
   assert.equal(encode(deployment), JSON.stringify(deployment));
 });
 
-Deno.test("encodeJson() writes a BigInt as its digits on request", () => {
+Deno.test("encodeJson() writes a BigInt as its digits", () => {
   const value = { id: 1970670598291982290n, list: [-5n] };
-  const options = { charsMax: 100, what: "the result", digits: true };
+  const options = { charsMax: 100, what: "the result" };
   assert.equal(encodeJson(value, options), '{"id":1970670598291982290,"list":[-5]}');
   assert.equal(encodeJson(7n, options), "7");
   for (const long of [10n ** 100n, [10n ** 100n]]) {
     assert.throws(() => encodeJson(long, options), /longer than 100 characters/);
   }
+});
+
+Deno.test("scheduleAsJson() refuses an integer that it would round", () => {
+  assert.deepEqual(scheduleAsJson({ payload: [7n, 2 ** 60] }), { payload: [7, 2 ** 60] });
+  assert.throws(
+    () => scheduleAsJson({ payload: { id: 1970670598291982290n } }),
+    /schedule contains a bigint at `payload.id`, .* write it as text/,
+  );
 });

@@ -36,8 +36,10 @@ export interface WriterRules {
   readonly bound?: { readonly charsMax: number; exceeded(): never };
   /** A `Response` of `fetch` is written as its status: `() => fetch(…)` returns one that nobody meant to keep. */
   readonly isReturned?: boolean | undefined;
-  /** Called at each BigInt, which is written as its digits unless this throws. */
-  bigint(keys: readonly string[]): void;
+  /** The JSON of a BigInt; may throw. */
+  bigint(value: bigint, keys: readonly string[]): string;
+  /** What is written of `NaN` and the infinities. Absent: they are unfit. */
+  readonly nonFinite?: ((value: number) => string) | undefined;
   /** Called with what JSON does not keep, and the keys that lead to it. Unless this throws, `unfit.kept` is written. */
   unfit(unfit: Unfit, keys: readonly string[]): void;
   /** What is written of an error without a `toJSON`. */
@@ -123,13 +125,11 @@ class Writer {
       case "string":
         return this.#text(value);
       case "number":
-        if (value - value !== 0) return this.#unfit(new Unfit(`${value}`, NOT_FINITE, "null"));
-        return this.#spend(`${value}`);
+        return value - value === 0 ? this.#spend(`${value}`) : this.#nonFinite(value);
       case "boolean":
         return this.#spend(`${value}`);
       case "bigint":
-        this.#rules.bigint(this.#place());
-        return this.#spend(`${value}`);
+        return this.#spend(this.#rules.bigint(value, this.#place()));
       case "undefined":
         return undefined;
       case "function":
@@ -146,6 +146,12 @@ class Writer {
       this.#unfit(new Unfit(`the key ${String(symbol)}`, "use text as the key", "nothing"));
     }
     return this.#object(isErrorWithRequest(object) ? withoutRequest(object) : object, inInstance);
+  }
+
+  #nonFinite(value: number): string | undefined {
+    const { nonFinite } = this.#rules;
+    if (nonFinite !== undefined) return this.#spend(nonFinite(value));
+    return this.#unfit(new Unfit(`${value}`, NOT_FINITE));
   }
 
   #array(items: readonly unknown[], inInstance: boolean): string {

@@ -110,7 +110,12 @@ function shown(part: unknown): string {
     if (part instanceof Error) return stackText(part);
     let note = "";
     const lost = (line: string) => void (note ||= ` (${line})`);
-    return encodeForLog(part, { charsMax: LOG_LINE_CHARS_MAX, what: "it", digits: true, lost }) +
+    return encodeForLog(part, {
+      charsMax: LOG_LINE_CHARS_MAX,
+      what: "it",
+      nonFinite: String,
+      lost,
+    }) +
       note;
   } catch {
     return typeof part === "object" ? JSON.stringify(redact({ part })["part"]) : `[${typeof part}]`;

@@ -22,8 +22,8 @@ Deno.test("logLine() shows any value without throwing", () => {
   ring.ring = ring;
   assert.equal(logLine([ring]), '{"id":7,"ring":"[circular]"}');
   assert.equal(
-    logLine([new Map([["a", NaN]])]),
-    '{"a":null} (it contains NaN at `a`, which is written as null)',
+    logLine([new Map<string, unknown>([["a", NaN], ["b", new Date(NaN)]])]),
+    '{"a":NaN,"b":null} (it contains an invalid date at `b`, which is written as null)',
   );
   assert.equal(logLine(["x".repeat(1_000_000), "y"]).length, LOG_LINE_CHARS_MAX);
   assert.equal(logLine([{ text: "x".repeat(1_000_000) }]).length, LOG_LINE_CHARS_MAX);

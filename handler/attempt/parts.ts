@@ -16,7 +16,7 @@ import type { SubmitCall } from "../../actors/job/submitting/submit_call.ts";
 import type { RetryWithClasses, Unwind } from "../define.ts";
 import type { Neighbours } from "../replay/patience.ts";
 import type { LateCalls } from "../waits/late_calls.ts";
-import type { BigIntChoice } from "./bigint_json.ts";
+import type { BigIntChoice } from "../../runtime/json/values.ts";
 import type { CodeSpans } from "./spans.ts";
 
 /** The part of an attempt's order that its `ctx` shows. */

@@ -55,12 +55,11 @@ function callOf(
   try {
     return {
       kind: "submit",
-      payload: encodeValue(payload, limit, { what: "the payload", lost, digits: true }),
+      payload: encodeValue(payload, limit, { what: "the payload", lost }),
       request: encodeJson({ ...withWholeDelay(options) as object, ...keyAsText(options), name }, {
         charsMax: SUBMIT_REQUEST_CHARS_MAX,
         what: "the options argument",
         lost,
-        digits: true,
       }),
     };
   } catch (error) {

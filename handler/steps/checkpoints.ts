@@ -4,7 +4,7 @@
  */
 import type { CheckpointMarks } from "../../actors/job/attempt/attempt.ts";
 import { isBatch } from "../../actors/job/attempt/waits.ts";
-import { type BigIntChoice, parseOwnJson } from "../attempt/bigint_json.ts";
+import { type BigIntChoice, parseValue } from "../../runtime/json/values.ts";
 import type { AttemptFacts, ReportSink } from "../attempt/parts.ts";
 import { JSON } from "../attempt/primordials.ts";
 import { skippedSubmission } from "../replay/mismatches.ts";
@@ -67,7 +67,7 @@ export class Checkpoints {
       guard.needsKeys = true;
       guard.hasResumed = this.hasResumed;
     } else scope.resumes = scope.hasReadCheckpoint = true;
-    return (this.#parsed ??= { value: parseOwnJson(this.#text, bigint) }).value;
+    return (this.#parsed ??= { value: parseValue(this.#text, bigint) }).value;
   }
 
   async write(text: string, { keepLate }: { readonly keepLate: boolean }): Promise<void> {

@@ -9,7 +9,7 @@ import {
   type WaitRequest,
 } from "../../actors/job/attempt/waits.ts";
 import type { StepKey } from "../../actors/job/attempt/attempt.ts";
-import { type BigIntChoice, parseOwnJson } from "../attempt/bigint_json.ts";
+import { type BigIntChoice, parseValue } from "../../runtime/json/values.ts";
 import { encodeJson } from "../attempt/json.ts";
 import { JSON, Map } from "../attempt/primordials.ts";
 import type { CurrentStep } from "../define.ts";
@@ -45,7 +45,7 @@ export class CurrentSteps {
     const read = () => {
       if (scope.failure !== undefined) throw scope.failure;
       scope.resumes = true;
-      return parseOwnJson(this.#cursors.get(useOf(scope)) ?? "null", bigint);
+      return parseValue(this.#cursors.get(useOf(scope)) ?? "null", bigint);
     };
     return {
       get idempotencyKey() {
@@ -83,7 +83,7 @@ export class CurrentSteps {
       hold(mismatch);
       throw mismatch;
     }
-    const bounds = { charsMax: CURSOR_CHARS_MAX.each, what, digits: bigint === true };
+    const bounds = { charsMax: CURSOR_CHARS_MAX.each, what, readBack: { bigint } };
     const value = encodeJson(cursor, bounds);
     this.#parts.late.judgeSaving(scope, "saves a cursor");
     const { refusal } = await ask({ kind: "cursor", name, turn, value });

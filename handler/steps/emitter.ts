@@ -83,7 +83,7 @@ export class Emitter {
       const failure = scope.failure ?? this.#failure;
       if (failure !== undefined) throw failure;
       const what = `a chunk of step ${JSON.stringify(name)}`;
-      const value = encodeJson(chunk, { charsMax: CHUNK_CHARS_MAX, what, digits: true });
+      const value = encodeJson(chunk, { charsMax: CHUNK_CHARS_MAX, what });
       this.#add({ name, turn, value });
     } catch (error) {
       scope.fail(error as Error);

@@ -8,6 +8,7 @@
 import type { ErrorReport } from "../../actors/job/attempt/error.ts";
 import { redact } from "../../runtime/telemetry/redact.ts";
 import { classesByCopy, classesOf } from "../attempt/error_classes.ts";
+import { withNumbers, withNumbersAsText } from "../attempt/error_numbers.ts";
 import { DETAILS_MAX, read, reportOf } from "../attempt/error_report.ts";
 import { PLUMBING } from "../attempt/plain_value.ts";
 import { Error, Object } from "../attempt/primordials.ts";
@@ -49,8 +50,7 @@ export function storedReportOf(thrown: unknown, retry: RetryWithClasses | undefi
     ...(classes && { classes }),
     ...(retryMarks !== undefined && { retryMarks }),
     ...(read(thrown, "response") !== undefined && { hasResponse: true }),
-    ...report.details,
-    ...redact(Object.fromEntries(fields)),
+    ...redact(withNumbersAsText({ ...withNumbers(report.details), ...Object.fromEntries(fields) })),
   };
   const omitted = Object.keys(thrown).filter((name) =>
     FIELD_NAME.test(name) && read(thrown, name) != null && !NOT_COPIED.includes(name) &&
@@ -108,5 +108,5 @@ function watch(object: object, fields: readonly string[], onRead: (field: string
 function isPlain(value: unknown): boolean {
   return typeof value === "string"
     ? value.length <= TEXT_CHARS_MAX
-    : typeof value === "boolean" || Number.isFinite(value);
+    : ["boolean", "number", "bigint"].includes(typeof value);
 }

@@ -94,6 +94,6 @@ export function undoOf(undo: NonNullable<StepOptions<never>["undo"]>): Undo {
   const { inherit, ...rules } = job.retry ?? {};
   const [problem] = retryProblems(inherit === undefined ? job.retry : rules);
   if (problem !== undefined) throw new TypeError(`in undo, ${problem}`);
-  const bounds = { charsMax: SUBMIT_REQUEST_CHARS_MAX, what: "the option undo", digits: true };
+  const bounds = { charsMax: SUBMIT_REQUEST_CHARS_MAX, what: "the option undo" };
   return { request: encodeJson(withWholeDelay(job), bounds), payloadOf: payload };
 }

@@ -6,7 +6,7 @@ import type { SubmitCall } from "../../actors/job/submitting/submit_call.ts";
 import type { StoredWaits, WaitRequest } from "../../actors/job/attempt/waits.ts";
 import type { KeptStep } from "../../actors/job/attempt/attempt.ts";
 import type { RetryWithClasses, Unwind } from "../define.ts";
-import type { BigIntChoice } from "../attempt/bigint_json.ts";
+import type { BigIntChoice } from "../../runtime/json/values.ts";
 import type { CodeSpans } from "../attempt/spans.ts";
 import type { StatusReports } from "../attempt/status.ts";
 import type { ReplayGuard } from "../replay/guard.ts";

@@ -22,7 +22,7 @@ import type { StepOptions } from "../define.ts";
 import { type KeptStep } from "../../actors/job/attempt/attempt.ts";
 import type { CallOrder, StepUse } from "../../actors/job/attempt/step_starts.ts";
 import { waitId } from "../../actors/job/attempt/waits.ts";
-import { parseOwnJson } from "../attempt/bigint_json.ts";
+import { mayHaveMarkedDigits, nonFiniteJson, parseValue } from "../../runtime/json/values.ts";
 import { reportOf } from "../attempt/error_report.ts";
 import { encodeValue } from "../attempt/json.ts";
 import { JSON, Promise } from "../attempt/primordials.ts";
@@ -365,7 +365,7 @@ export class Steps {
       call.item = underWay?.item;
       const text = await (isStored ? this.#replay(call, turn, kept) : this.#run(call, turn, kept));
       underWay?.ended("completed");
-      return parseOwnJson(text, this.#parts.bigint);
+      return parseValue(text, this.#parts.bigint);
     } catch (error) {
       underWay?.ended(call.isHalfDone ? "half done" : "failed");
       this.late.noteStepError(outer);
@@ -555,13 +555,13 @@ export class Steps {
     try {
       result = encodeValue(value, this.#parts.host, {
         what,
-        digits: bigint === true,
+        readBack: { bigint },
         isReturned: true,
         lost,
       });
     } finally {
       // A step whose result can't be stored has had its effect all the same.
-      const given = () => result === undefined ? value : parseOwnJson(result, bigint);
+      const given = () => result === undefined ? value : parseValue(result, bigint);
       if (undo !== undefined) await this.#storeUndo(scope, undo, { result, given, isReplaced });
     }
     if (abort !== undefined) { // (handler.LR1)
@@ -592,10 +592,12 @@ export class Steps {
   ): Promise<void> {
     const { host } = this.#parts;
     try {
-      const payload = payloadOf === undefined && result !== undefined ? result : encodeValue(
+      const isAsStored = payloadOf === undefined && result !== undefined &&
+        !mayHaveMarkedDigits(result);
+      const payload = isAsStored ? result : encodeValue(
         payloadOf === undefined ? given() : await payloadOf(given() as never),
         host,
-        { what: "its payload", digits: true },
+        { what: "its payload", nonFinite: nonFiniteJson },
       );
       const mark = isReplaced && { dropped: true } as const;
       await host.keepUndo({ kind: "undo", name, turn, try: tries, request, payload, ...mark });

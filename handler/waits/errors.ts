@@ -4,6 +4,7 @@
  */
 import type { ErrorReport } from "../../actors/job/attempt/error.ts";
 import { WAIT_REFUSED } from "../../actors/job/attempt/suspension.ts";
+import { withNumbers } from "../attempt/error_numbers.ts";
 import { Error, Object } from "../attempt/primordials.ts";
 
 /** A wait that can't be begun. It fails the attempt even if the handler catches it, and is not retried. */
@@ -21,7 +22,7 @@ export function errorOf(
   { name, message, stack, code, details, cause, errors }: ErrorReport,
 ): Error {
   const error = new Error(message, cause && { cause: errorOf(cause) });
-  return Object.assign(error, details, {
+  return Object.assign(error, withNumbers(details), {
     name,
     stack: stack ?? `${name}: ${message}`,
     ...(code !== undefined && { code }),

@@ -21,7 +21,7 @@ import type { CallEachOptions, CallOptions, WaitOptions } from "../define.ts";
 import { DURATION_FORMS, DURATION_MS_MAX, parseDelay } from "../../runtime/duration.ts";
 import { withWholeDelay } from "../../runtime/whole_delay.ts";
 import { INSTANT_MS_END, parseInstant } from "../../runtime/instant.ts";
-import { type BigIntChoice, parseForeignJson } from "../attempt/bigint_json.ts";
+import { type BigIntChoice, parseValue } from "../../runtime/json/values.ts";
 import { reportOf } from "../attempt/error_report.ts";
 import { failureOf } from "../attempt/failure.ts";
 import {
@@ -109,7 +109,7 @@ export class WaitFunctions {
         check: signal,
         takesKeyless: keylessSignals,
         terms: () => ({ kind: "signal", signal, ...time }),
-        valueOf: (outcome) => this.#valueOf(outcome, "the signal's body"),
+        valueOf: (outcome) => this.#valueOf(outcome),
       };
     });
   }
@@ -123,7 +123,9 @@ export class WaitFunctions {
       const lost = lostIfRepeated(this.#waits.hasBegun("call", name));
       const request = requestOf(handler, job, lost);
       this.#parts.warnOfUnits("ctx.call", job);
-      const payload = this.#encode(value, "the payload", lost);
+      // The payload of a call that has begun only serves to recognise it.
+      const nonFinite = lost && (() => "null");
+      const payload = encodeValue(value, this.#parts, { what: "the payload", lost, nonFinite });
       const undo = undoing === undefined ? undefined : undoOf(undoing);
       if (undo?.payloadOf) throw new TypeError("undo takes no payload: it gets the child's result");
       return {
@@ -145,7 +147,7 @@ export class WaitFunctions {
         }),
         valueOf: (outcome) => {
           if (outcome.error !== undefined) this.#parts.steps.noteFailure(name);
-          return this.#valueOf(outcome, "the child's result");
+          return this.#valueOf(outcome);
         },
       };
     });
@@ -165,8 +167,8 @@ export class WaitFunctions {
       this.#parts.warnOfUnits("ctx.callEach", job);
       const { deliveries, guard } = this.#parts;
       const ask: Waits["ask"] = (asked) => deliveries.request(() => this.#waits.ask(asked));
-      const encode = (item: unknown, what: string) => this.#encode(item, what);
-      const parse = (text: string) => this.#parse(text, "a child's result");
+      const encode = (item: unknown, what: string) => encodeValue(item, this.#parts, { what });
+      const parse = (text: string) => parseValue(text, this.#parts.bigint);
       return {
         kind: "each",
         name,
@@ -214,18 +216,9 @@ export class WaitFunctions {
     return this.#waits.use(call);
   }
 
-  #valueOf({ result, error }: WaitOutcome, what: string): unknown {
+  #valueOf({ result, error }: WaitOutcome): unknown {
     if (error !== undefined) throw storedError(error);
-    return result === undefined ? undefined : this.#parse(result, what);
-  }
-
-  #parse(text: string, what: string): unknown {
-    const { bigint, log } = this.#parts;
-    return parseForeignJson({ text, what, bigint, log });
-  }
-
-  #encode(value: unknown, what: string, lost?: EncodeOptions["lost"]): string {
-    return encodeValue(value, this.#parts, { what, digits: true, lost });
+    return result === undefined ? undefined : parseValue(result, this.#parts.bigint);
   }
 }
 
@@ -286,7 +279,7 @@ function timeOf(when: unknown, what: string): WaitTime {
 }
 
 function requestOf(name: string, options: object, lost: EncodeOptions["lost"]): string {
-  const bounds = { charsMax: SUBMIT_REQUEST_CHARS_MAX, what: "the options argument", digits: true };
+  const bounds = { charsMax: SUBMIT_REQUEST_CHARS_MAX, what: "the options argument" };
   return encodeJson({ ...withWholeDelay(options), name }, { ...bounds, lost });
 }
 

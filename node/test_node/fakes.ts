@@ -4,7 +4,10 @@
  */
 import { encodeJson } from "../../handler/attempt/json.ts";
 import type { HandlerContext } from "../../handler/define.ts";
+import { parseValue } from "../../runtime/json/values.ts";
 import type { Worker } from "../../sdk/typescript/worker/options.ts";
+
+const OWN_VALUE = { charsMax: Infinity, readBack: { bigint: undefined } };
 
 export function makeFakeContext(overrides: Partial<HandlerContext>, now: Date): HandlerContext {
   const { jobId = "test-job", attempt = 1, maxAttempts = attempt } = overrides;
@@ -30,14 +33,13 @@ export function makeFakeContext(overrides: Partial<HandlerContext>, now: Date): 
       // A real step only logs what JSON leaves out of its result.
       const what = `the result of step ${JSON.stringify(name)}`;
       const lost = (line: string) => ctx.log(line);
-      return JSON.parse(
-        encodeJson(await fn(), { what, charsMax: Infinity, isReturned: true, lost }),
-      );
+      const text = encodeJson(await fn(), { ...OWN_VALUE, what, isReturned: true, lost });
+      return parseValue(text) as never;
     },
     checkpoint(value) {
-      const text = encodeJson(value, { what: "the checkpoint", charsMax: Infinity });
+      const text = encodeJson(value, { ...OWN_VALUE, what: "the checkpoint" });
       // Not assigned, because that would change overrides that other tests share.
-      Object.defineProperty(ctx, "lastCheckpoint", { value: JSON.parse(text), writable: true });
+      Object.defineProperty(ctx, "lastCheckpoint", { value: parseValue(text), writable: true });
       return Promise.resolve();
     },
     patched: () => true,

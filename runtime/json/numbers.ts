@@ -21,7 +21,7 @@ type Reviver = (key: string, value: unknown, context: { readonly source: string 
 const TEXTS_AND_NUMBERS = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
 
 /** `JSON.parse` that gives its reviver the source of each number: the numbers pass through it as their indexes. */
-function parseWithSources(text: string, reviver: Reviver): unknown {
+function parseByIndexes(text: string, reviver: Reviver): unknown {
   JSON.parse(text); // Throws for what is no JSON.
   const sources: string[] = [];
   const indexed = text.replace(
@@ -38,7 +38,7 @@ function parseWithSources(text: string, reviver: Reviver): unknown {
 const WITHOUT = {
   rawJSON: Number,
   isRawJSON: () => false,
-  parse: parseWithSources,
+  parse: parseByIndexes,
 };
 // TypeScript's types do not have them yet.
 const { rawJSON, isRawJSON, parse } = ("rawJSON" in JSON ? JSON : WITHOUT) as unknown as {
@@ -47,9 +47,8 @@ const { rawJSON, isRawJSON, parse } = ("rawJSON" in JSON ? JSON : WITHOUT) as un
   parse(text: string, reviver: Reviver): unknown;
 };
 
-/** Every whole number beyond 2^53 matches. */
-const LONG = /\d{16}/;
-const WHOLE = /^-?\d+$/;
+/** `JSON.parse` with a reviver that gets the source of each number. */
+export const parseWithSource: (text: string, reviver: Reviver) => unknown = parse;
 
 /**
  * Parses `text` as `JSON.parse` does, except that numbers which JavaScript would write differently become {@link
@@ -72,42 +71,6 @@ export function parseExact(text: string): unknown {
     (_key, value, { source }) =>
       typeof value === "number" && !isExact(value, source) ? rawJSON(source) : value,
   );
-}
-
-/** Parses `text` as `JSON.parse` does, except that whole numbers beyond ±(2^53 - 1) become BigInts. */
-export function parseWithBigInts(text: string): unknown {
-  if (!LONG.test(text)) return JSON.parse(text);
-  return parse(
-    text,
-    (_key, value, { source }) =>
-      typeof value === "number" && !Number.isSafeInteger(value) && WHOLE.test(source)
-        ? BigInt(source)
-        : value,
-  );
-}
-
-/** A number that JavaScript cannot represent exactly. */
-export interface MisreadNumber {
-  /** The member that holds it, or its index in a list; empty for a bare number. */
-  readonly key: string;
-  readonly written: string;
-  readonly read: number;
-}
-
-/**
- * The first number of `text` whose value `JSON.parse` would change: a long whole one, or one beyond the range of
- * numbers.
- */
-export function firstMisread(text: string): MisreadNumber | undefined {
-  if (!scanJson(text).mayLoseDigits) return undefined;
-  let found: MisreadNumber | undefined;
-  parse(text, (key, value, { source }) => {
-    if (found !== undefined || typeof value !== "number" || Number.isSafeInteger(value)) return;
-    const misread = value === Infinity || value === -Infinity ||
-      WHOLE.test(source) && !isExact(value, source);
-    if (misread) found = { key, written: source, read: value };
-  });
-  return found;
 }
 
 /** Tells whether `value` is a number that was kept as it was written. */

@@ -1,12 +1,6 @@
 import assert from "node:assert/strict";
 import { fc } from "../testing/fast_check.ts";
-import {
-  decimalOf,
-  firstMisread,
-  parseAsWritten,
-  parseExact,
-  parseWithBigInts,
-} from "./numbers.ts";
+import { decimalOf, parseAsWritten, parseExact } from "./numbers.ts";
 
 const NUMBERS = [
   ...["9007199254740993", "-1970670598291982290", "1e400", "-1E-400", "1.0", "12.50", "1e3", "-0"],
@@ -42,28 +36,6 @@ Deno.test("parseAsWritten() gives plain numbers where JavaScript writes them ali
   const text = '{"a":[1,-2.5,999999999999999,1970670598291982300],"b":"12.50","__proto__":{"c":1}}';
   assert.deepEqual(parseAsWritten(text), JSON.parse(text));
   assert.throws(() => parseAsWritten('{"a":1.0'), SyntaxError);
-});
-
-Deno.test("parseWithBigInts() gives BigInts for whole numbers beyond 2^53, and for nothing else", () => {
-  const text = '{"a":[9007199254740991,-9007199254740993],"b":"12345678901234567890","c":1e30}';
-  assert.deepEqual(parseWithBigInts(text), {
-    a: [9007199254740991, -9007199254740993n],
-    b: "12345678901234567890",
-    c: 1e30,
-  });
-  assert.deepEqual(parseWithBigInts('{"a":1}'), { a: 1 });
-});
-
-Deno.test("firstMisread() finds numbers that lose digits, not those that are only written differently", () => {
-  assert.deepEqual(firstMisread('{"at":1732469191649000000,"id":[1970670598291982290]}'), {
-    key: "0",
-    written: "1970670598291982290",
-    read: 1970670598291982300,
-  });
-  assert.deepEqual(firstMisread("-1e400"), { key: "", written: "-1e400", read: -Infinity });
-  for (const text of ['"1970670598291982290"', "[0.1234567890123456789, 1e21, 9007199254740991]"]) {
-    assert.equal(firstMisread(text), undefined);
-  }
 });
 
 Deno.test("parseExact() may lose a number's form, never a digit", () => {

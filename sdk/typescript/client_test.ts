@@ -398,8 +398,8 @@ Deno.test("a BigInt goes and comes digit by digit; others come as the client rea
   const [outcome] = await connect().submitMany([{ name: "mail", payload, delay: "1h" }]);
   assert.ok(outcome?.kind === "accepted");
   assert.deepEqual((await outcome.job.get()).payload, payload);
-  assert.deepEqual((await connect().job(job.id).get()).payload, { id: 1970670598291982300 });
-  assert.deepEqual((await connect(true).job(job.id).get()).payload, payload);
+  assert.deepEqual((await connect(false).job(job.id).get()).payload, { id: 1970670598291982300 });
+  assert.deepEqual((await connect().job(job.id).get()).payload, payload);
 });
 
 Deno.test("submit() knows its job again by every digit when an answer was lost", async () => {

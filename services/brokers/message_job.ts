@@ -13,6 +13,7 @@ import { isItem, uncollected } from "../../actors/job/collect/list.ts";
 import { type JobSpec, type JobTemplate, RETRY_DEFAULT } from "../../actors/job/spec.ts";
 import { sha256 } from "../../runtime/builtin_module_driver.ts";
 import { inOneLine } from "../../runtime/json/part.ts";
+import { stringifyValue } from "../../runtime/json/values.ts";
 import { scanJson } from "../../runtime/json/scan.ts";
 import { exceedsBytes } from "../../runtime/json/text.ts";
 import type { Naming } from "../jobs/service.ts";
@@ -129,13 +130,15 @@ function tooLarge(body: Uint8Array | null, bytesMax = SMALL_VALUE_BYTES_MAX): Er
 }
 
 function envelopeOf({ key, headers, origin }: Incoming, body: string): string {
-  const rest = JSON.stringify({ key: jsonOf(key), headers: jsonOf(headers), ...origin });
+  const rest = stringifyValue({ key: jsonOf(key), headers: jsonOf(headers), ...origin });
   return `{"body":${body},${rest.slice(1)}`;
 }
 
 /** Bytes become their text, or `{base64}` if they are not UTF-8, also within RabbitMQ's arrays and tables. */
 function jsonOf(value: unknown): unknown {
   if (value instanceof Uint8Array) return textOf(value) ?? { base64: value.toBase64() };
+  // amqplib reads 64-bit integers as numbers, so this one may be a neighbour of what was sent.
+  if (Number.isInteger(value) && !Number.isSafeInteger(value)) return { rounded: value };
   if (typeof value !== "object" || value === null) return value;
   if (Array.isArray(value)) return value.map(jsonOf);
   return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, jsonOf(one)]));
@@ -167,7 +170,7 @@ function failurePayloads(
   { source, why }: { readonly source: string; readonly why: string },
 ): string[] {
   const envelope = { key: jsonOf(key), headers: jsonOf(headers) };
-  const text = JSON.stringify(envelope);
+  const text = stringifyValue(envelope);
   const fits = !exceedsBytes(text, SMALL_VALUE_BYTES_MAX) && scanJson(text).depth < JSON_DEPTH_MAX;
   const [first = null, ...rest] = body === null ? [] : inParts(body);
   const parts = [
@@ -180,7 +183,7 @@ function failurePayloads(
   const digest = parts.length > 1 && sha256(parts.map((one) => sha256(JSON.stringify(one))).join());
   const place = Object.entries(origin).map(([name, value]) => `${name} ${JSON.stringify(value)}`);
   return parts.map((content, at) =>
-    JSON.stringify({
+    stringifyValue({
       message: `the source ${source} can't read a message: ${why} (${place.join(", ")})`,
       source,
       ...origin,

@@ -70,6 +70,12 @@ Deno.test("the whole message has its key, headers and origin, with bytes that ar
   );
 });
 
+Deno.test("a header that may have been rounded is marked, and an infinite one is kept", () => {
+  const headers = { id: 2 ** 60, small: 2 ** 53 - 1, limit: Infinity };
+  const { payload } = jobOf({ headers }, { payload: "message" }).spec;
+  assert.deepEqual(JSON.parse(payload).headers, { ...headers, id: { rounded: 2 ** 60 } });
+});
+
 Deno.test("an unreadable message becomes a failing job that names its origin and holds no key (broker.B5)", () => {
   const cases: readonly (readonly [Uint8Array, RegExp])[] = [
     [bytes("{"), /is not JSON/],

@@ -1,10 +1,11 @@
 /** A user's value reaches a worker as it was written, with its digits and the order of its keys, on every route. */
 import assert from "node:assert/strict";
+import { writtenNumber } from "../../runtime/json/numbers.ts";
 import { only, protocolNode } from "../support/protocol_node.ts";
 
 const VALUES = {
   digits:
-    '{"a":1.123456789012345678,"b":12345678901234567890123,"c":1.10,"d":1e400,"e":-0.0,"f":"\\u0000"}',
+    '{"a":1.123456789012345678,"b":12345678901234567890123,"c":1.10,"d":[1e999,{"NaN":0e0}],"e":-0.0,"f":"\\u0000"}',
   "the order of keys": '{"b":1,"2024":{"9":1,"3":2},"2023":2}',
 };
 
@@ -81,3 +82,23 @@ for (const [what, value] of Object.entries(VALUES)) {
     for (const _job of ["continued", "submitted"]) await complete("an end");
   });
 }
+
+Deno.test("a node keeps the digits of a worker's error, as text", async () => {
+  const { world, until, workerOf } = await protocolNode();
+  const send = async (path: string, body?: string) => {
+    const sent = body && { method: "POST", body, headers: { "content-type": "application/json" } };
+    const request = new Request(`http://localhost${path}`, sent || {});
+    return await until((await until(Promise.resolve(world.gateway.fetch(request)))).json());
+  };
+  await send("/job", '{"name":"greet","id":"a"}');
+  const worker = workerOf("one");
+  const id = writtenNumber("1970670598291982290");
+  const error = { name: "Declined", message: "no", code: id, details: { order: id, bytes: 1e18 } };
+  await worker.report(only(await worker.poll(1, 20_000)), {
+    kind: "failed",
+    error,
+    retryable: false,
+  });
+  const { code, details } = (await send("/job/a")).error;
+  assert.deepEqual([code, details], [id.rawJSON, { order: id.rawJSON, bytes: 1e18 }]);
+});

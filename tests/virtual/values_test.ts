@@ -7,7 +7,7 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { defineJob } from "../../mod.ts";
 import { fc } from "../../runtime/testing/fast_check.ts";
-import { readJson } from "../../sdk/typescript/client/json_text.ts";
+import { parseValue } from "../../runtime/json/values.ts";
 import { createTestNode } from "../../testing.ts";
 
 const REFUSED = Symbol("refused");
@@ -82,10 +82,9 @@ const { value: cases } = fc.letrec<{ value: Case }>((tie) => {
       fc.oneof(
         texts.map(same),
         fc.constantFrom(true, false, null).map(same),
-        // Longer whole numbers arrive as BigInts here.
-        fc.double({ noNaN: true, noDefaultInfinity: true })
-          .filter((n) => Math.abs(n) < 2 ** 53 || Math.abs(n) >= 1e21).map((n) => same(n + 0)),
-        fc.bigInt({ min: 2n ** 53n, max: 10n ** 40n }).map(same),
+        fc.double({ noNaN: true, noDefaultInfinity: true }).map((n) => same(n + 0)),
+        fc.bigInt({ min: 2n ** 53n, max: 10n ** 40n }).filter((n) => `${Number(n)}` !== `${n}`)
+          .map(same),
         fc.constantFrom(...CONVERTED),
         fc.constantFrom(...UNFIT),
       ),
@@ -115,20 +114,25 @@ function hasMethod(value: unknown): boolean {
   );
 }
 
+/** Results and steps keep these numbers. */
+function hasNonFinite(value: unknown): boolean {
+  if (typeof value === "number") return !Number.isFinite(value);
+  return typeof value === "object" && value !== null && Object.values(value).some(hasNonFinite);
+}
+
 Deno.test("a value arrives as it was sent, is refused at the call, or is named in the log", async () => {
   // In a list, so that no promise is awaited on the way.
   let sent: unknown[] = [];
   let seen: unknown[] = [];
   const see = (value: unknown) => void seen.push(value);
   const handlers = [
-    defineJob({ name: "see", bigint: true, run: (_ctx, payload) => see(payload) }),
+    defineJob({ name: "see", run: (_ctx, payload) => see(payload) }),
     defineJob({ name: "result", run: () => sent }),
     defineJob({ name: "submit", run: (ctx) => ctx.submit("see", sent) }),
     defineJob({ name: "call", run: (ctx) => ctx.call("see", sent) }),
-    defineJob({ name: "signal", bigint: true, run: (ctx) => ctx.waitFor("go").then(see) }),
+    defineJob({ name: "signal", run: (ctx) => ctx.waitFor("go").then(see) }),
     defineJob({
       name: "step",
-      bigint: true,
       async run(ctx) {
         const result = await ctx.step("make", () => sent);
         await ctx.sleep("1h");
@@ -148,8 +152,9 @@ Deno.test("a value arrives as it was sent, is refused at the call, or is named i
     const refusal = await send().then(() => undefined, (error: Error) => error.message);
     if (refusal !== undefined) return assert.match(refusal, /binary data|circular reference/);
     assert.equal(seen.length, 1);
-    if (logged.length === 0) assert.ok(hasMethod(sent), "nothing is lost silently but a method");
-    else assert.match(logged.join("\n"), /^.* the result .*contains .* at `\[0\].*$/su);
+    if (logged.length === 0) {
+      assert.ok(hasMethod(sent) || hasNonFinite(seen), "nothing is lost silently but a method");
+    } else assert.match(logged.join("\n"), /^.* the result .*contains .* at `\[0\].*$/su);
     assert.ok(logged.length <= 1);
   };
   const ways: Record<string, () => Promise<unknown>> = {
@@ -159,8 +164,7 @@ Deno.test("a value arrives as it was sent, is refused at the call, or is named i
       client.flows.submit({ jobs: [{ job: { name: "see", payload: sent } }] }).then(() =>
         pass("1s")
       ),
-    // A job that is submitted with a BigInt has them in its result.
-    result: () => run("result", 1n).then(see),
+    result: () => run("result").then(see),
     step: () => run("step"),
     submit: () => run("submit").then(() => pass("1s")),
     call: () => run("call"),
@@ -171,7 +175,7 @@ Deno.test("a value arrives as it was sent, is refused at the call, or is named i
     },
     transaction: () =>
       client.submitIn(
-        (_parts, _name, text) => (see(readJson(text!, true)), Promise.resolve([{ id: "j" }])),
+        (_parts, _name, text) => (see(parseValue(text!)), Promise.resolve([{ id: "j" }])),
         "see",
         sent,
       ),

@@ -125,6 +125,7 @@ export const LAYERS: readonly Layer[] = [
       "handler/attempt/sent_signal.ts",
       "handler/attempt/plain_value.ts",
       "runtime/environment_driver.ts",
+      "runtime/json/values.ts",
       "runtime/whole_delay.ts",
     ],
   },

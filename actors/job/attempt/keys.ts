@@ -9,7 +9,10 @@ const KEYED = /^(.*?) \[key (.*)\]$/s;
 /** Throws a `TypeError` that names the mistake. */
 export function withKey(name: string, key: unknown): string {
   const isText = typeof key === "string" && key !== "";
-  if (!isText && typeof key !== "bigint" && !Number.isSafeInteger(key)) {
+  // A long id arrives as a number if that prints the same digits.
+  const isWhole = typeof key === "bigint" ||
+    Number.isInteger(key) && Math.abs(key as number) < 1e21;
+  if (!isText && !isWhole) {
     const shown = key === "" ? "empty" : Object(key) === key ? "an object" : String(key);
     throw new TypeError(`key must be a string or a whole number, such as an id, but is ${shown}`);
   }

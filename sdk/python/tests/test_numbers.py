@@ -41,7 +41,7 @@ def test_a_step_gives_them_back_on_its_first_run_in_a_replay_and_to_its_undo() -
 
     def handle(ctx: orrery.Context, _: None) -> None:
         seen.append(ctx.step("plain", lambda: NOT_FINITE, undo="undo"))
-        undo = {"name": "undo", "payload": lambda stats: NOT_FINITE | stats}
+        undo: Any = {"name": "undo", "payload": lambda stats: NOT_FINITE | stats}
         ctx.step("class", lambda: Stats(math.nan), undo=undo)
         ctx.sleep("1h")
         raise orrery.JobError("stop", retryable=False)

@@ -144,6 +144,7 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
       queues: [this.link.queue],
       handlers: [],
       fallback: (ctx, payload) => this.#process(ctx, payload),
+      bigint: false,
       logger: { warn: log, error: log },
     })
       .on("released", ({ ctx }) => this.#left(ctx))

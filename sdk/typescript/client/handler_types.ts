@@ -102,7 +102,7 @@ export type ResultOf<Source> = Definition<Source> extends
 
 /**
  * What arrives when `Value` was sent, or returned: a Date comes as text, a Set as list, a Map as object, and nothing as
- * `null`. A BigInt is a number there unless BigInts are asked for. What is refused, such as a promise, is `never`.
+ * `null`. A small BigInt comes as a number. What is refused, such as a promise, is `never`.
  */
 export type AsJson<Value> = unknown extends Value ? unknown
   : Value extends { toJSON(): infer Json } ? AsJson<Json>

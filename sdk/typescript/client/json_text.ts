@@ -1,8 +1,5 @@
 /**
- * JsonText: values to JSON and back, with BigInts as their digits, on platforms that know nothing of it.
- *
- * Intuition: values are written by the rules that handlers have, too. `JSON.parse` rounds what it reads, so digits pass
- * through it as text behind a mark that nobody else can know.
+ * JsonText: values as JSON, by the rules that handlers have, too.
  *
  * Invariant: client.J1. What cannot be sent throws an {@link UnsendableError} that names its place.
  * @module
@@ -10,11 +7,6 @@
 import { CIRCULAR, pathOf, whyUnfit, writeValue } from "../../../handler/attempt/json_writer.ts";
 import { isError, publicFieldsOf, symbolKeyOf } from "../../../handler/attempt/plain_value.ts";
 import { UnsendableError } from "./failures.ts";
-import { newKey } from "./random_key.ts";
-
-const MARK = newKey();
-/** Texts, so that digits within them are left alone, and numbers. */
-const TEXTS_AND_NUMBERS = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
 
 /** Deeper than this a value is looked at closely: it may hold itself. */
 const DEPTH_PLAIN = 20;
@@ -39,7 +31,10 @@ export function writeJob(job: unknown, name = ""): WrittenJob {
   if (isPlain(job, DEPTH_PLAIN)) return { text: JSON.stringify(job) ?? "null", bigint: false };
   let bigint = false;
   const text = writeValue(job, {
-    bigint: () => void (bigint = true),
+    bigint(value) {
+      bigint = true;
+      return `${value}`;
+    },
     errorValue: (error) => ({
       ...publicFieldsOf(error),
       ...summaryOf(error, CAUSES_MAX) as object,
@@ -51,33 +46,6 @@ export function writeJob(job: unknown, name = ""): WrittenJob {
     },
   });
   return { text, bigint };
-}
-
-/** Reads `text`; with `bigint`, whole numbers beyond ±(2^53 - 1) are BigInts. */
-export function readJson(text: string, bigint: boolean): unknown {
-  if (!bigint || !/\d{16}/.test(text)) return JSON.parse(text);
-  const marked = text.replace(
-    TEXTS_AND_NUMBERS,
-    (token) => isLarge(token) ? `"${MARK}${token}"` : token,
-  );
-  return JSON.parse(
-    marked,
-    (_key, value) =>
-      typeof value === "string" && value.startsWith(MARK)
-        ? BigInt(value.slice(MARK.length))
-        : value,
-  );
-}
-
-/** Tells whether `JSON.parse` would change a digit of a whole number in `text`. */
-export function losesDigits(text: string): boolean {
-  if (!/\d{16}/.test(text)) return false;
-  const isChanged = (token: string) => isLarge(token) && String(Number(token)) !== token;
-  return text.match(TEXTS_AND_NUMBERS)?.some(isChanged) === true;
-}
-
-function isLarge(token: string): boolean {
-  return /^-?\d{16,}$/.test(token) && !Number.isSafeInteger(Number(token));
 }
 
 /** Handlers write more of an error, by the rules for failures, which would make the client a tenth larger. */

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { UnsendableError } from "./failures.ts";
-import { readJson, writeJob, writeJson } from "./json_text.ts";
+import { writeJob, writeJson } from "./json_text.ts";
 
 Deno.test("writeJson() writes BigInts as digits, sets as lists, maps as objects, and the rest as JSON does", () => {
   const shared = { a: [1, null, true] };
@@ -54,15 +54,4 @@ Deno.test("writeJson() names the place of what JSON cannot hold", () => {
     });
   }
   assert.throws(() => writeJob(() => 1, "jobs[2]"), /^UnsendableError: jobs\[2\] is a function/);
-});
-
-Deno.test("readJson() reads long whole numbers as BigInts where they are wanted", () => {
-  const id = "1970670598291982290";
-  const text = `{"id":${id},"text":"${id}\\"","list":[-${id},0.${id},1e400,9007199254740991]}`;
-  assert.deepEqual(readJson(text, true), {
-    id: BigInt(id),
-    text: `${id}"`,
-    list: [-BigInt(id), Number(`0.${id}`), Infinity, 9007199254740991],
-  });
-  assert.deepEqual(readJson(text, false), JSON.parse(text));
 });

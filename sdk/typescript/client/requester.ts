@@ -16,6 +16,7 @@
  * Source: RFC 9110 §9.2.2, §10.2.3; exponential backoff with full jitter.
  * @module
  */
+import { parseValue } from "../../../runtime/json/values.ts";
 import { onAbort, unlessAborted } from "./aborts.ts";
 import {
   Addresses,
@@ -36,7 +37,7 @@ import {
   UnsendableError,
 } from "./failures.ts";
 import { withGuardedStandIns } from "./hidden_values.ts";
-import { losesDigits, readJson, writeJson } from "./json_text.ts";
+import { writeJson } from "./json_text.ts";
 import { outsideTraces } from "./trace_context.ts";
 import {
   type Exchange,
@@ -80,8 +81,8 @@ export interface RequesterOptions {
   /** While no node takes a call, it is tried for so many ms, even beyond its `attempts`. Default: 0. */
   readonly outage?: number;
   /**
-   * Whole numbers beyond ±(2^53 - 1) come as BigInt instead of rounded. Jobs that were submitted with a BigInt are
-   * always read so. Unless it is `false`, the first number that loses a digit causes a warning.
+   * By default, an integer is a BigInt only if a number would change its digits. `true`: all beyond ±(2^53 - 1) are, as
+   * in jobs that were submitted with a BigInt. `false`: they are rounded.
    */
   readonly bigint?: boolean;
   /** How time passes between attempts; tests give their own. */
@@ -165,7 +166,6 @@ export class Requester {
   readonly #attempts: number;
   /** By address; undefined until the addresses and the key were checked. */
   #transports: ReadonlyMap<string, Transport> | undefined;
-  #hasRounded = false;
   // Private at run time too: whoever prints a job prints what it holds.
   readonly #options: ClientOptions;
   readonly #addresses: Addresses;
@@ -195,14 +195,7 @@ export class Requester {
 
   /** Reads JSON from the node; by default, with long whole numbers as the client's option says. */
   read(text: string, bigint = this.#options.bigint): unknown {
-    if (bigint === undefined && !this.#hasRounded && losesDigits(text)) {
-      this.#hasRounded = true;
-      console.warn(
-        "orrery: an integer beyond 2^53 in a job was rounded. Give createClient `bigint: true` " +
-          "to get such integers as BigInt, or `bigint: false` to accept the rounding",
-      );
-    }
-    return withGuardedStandIns(readJson(text, bigint ?? false), text);
+    return withGuardedStandIns(parseValue(text, bigint), text);
   }
 
   /** Attempts of one call. */

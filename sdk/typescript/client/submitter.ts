@@ -9,6 +9,7 @@
  * Not here: gathering calls (batcher.ts), what is retried when (requester.ts).
  * @module
  */
+import { parseValue } from "../../../runtime/json/values.ts";
 import { declaredRule } from "../../../handler/attempt/declared.ts";
 import { withDeclaredRule } from "../../../handler/attempt/item_options.ts";
 import { handlerName } from "../../../handler/attempt/names.ts";
@@ -20,7 +21,7 @@ import { RetryAge } from "./retry_age.ts";
 import { isIdTaken, RefusedError, unknownOutcome, UnreachableError } from "./failures.ts";
 import type { Submission } from "./job_handle.ts";
 import { isJobId, newJobId } from "./job_ids.ts";
-import { readJson, writeJob, writeJson } from "./json_text.ts";
+import { writeJob, writeJson } from "./json_text.ts";
 import { keyForSignal } from "./random_key.ts";
 import { checkHeaders, type Requester } from "./requester.ts";
 import type { FirstAttempt } from "./serial_batches.ts";
@@ -147,7 +148,7 @@ export class Submitter {
     });
     if (found === undefined) return undefined;
     const { body } = found;
-    const asked = readJson(writeJson(payload), true);
+    const asked = parseValue(writeJson(payload), true);
     return body.name === name && writeJson(body.payload) === writeJson(asked);
   }
 

@@ -134,7 +134,7 @@ export class Attempts {
       timeoutMs,
       stepsRestartTimeout: attempt.mayRestartTimeout && handler?.description.hasDefaultTimeout,
       graceMs: handler?.description.graceMs ?? undefined,
-      bigint: handler?.definition.bigint,
+      bigint: (handler?.definition ?? settings).bigint,
       unwind: handler?.definition.unwind,
       retry: handler?.definition.retry,
       sha256,

@@ -20,6 +20,8 @@ export interface WorkerOptions {
   readonly handlers: readonly JobDefinition<never>[];
   /** Runs the jobs of `queues` that no handler has the name of. With it, `handlers` may be empty. */
   readonly fallback?: ((ctx: HandlerContext, payload: unknown) => unknown) | undefined;
+  /** How `fallback` gets long integers, like the option of a handler. */
+  readonly bigint?: boolean | undefined;
   /** How many jobs run at once, 1 to 10,000. Default: 10. */
   readonly concurrency?: number | undefined;
   /** Takes jobs only from these queues. Default: from every queue that the key allows. */

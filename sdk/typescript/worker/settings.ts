@@ -39,6 +39,7 @@ const OPTIONS: readonly (keyof WorkerOptions)[] = [
   "key",
   "handlers",
   "fallback",
+  "bigint",
   "concurrency",
   "queues",
   "lease",
@@ -70,6 +71,7 @@ export interface Settings {
   readonly key: string | undefined;
   readonly handlers: ReadonlyMap<string, Handler>;
   readonly fallback: WorkerOptions["fallback"];
+  readonly bigint: boolean | undefined;
   readonly concurrency: number;
   readonly queues: readonly string[] | undefined;
   readonly leaseMs: number;
@@ -146,10 +148,14 @@ export function settingsOf<Use>(options: GivenOptions<Use>): Settings {
   const { onRefused = throwRefusal } = options;
   check(typeof onRefused === "function", "`onRefused` must be a function");
   const middleware = checkedMiddleware(options.middleware, "createWorker");
-  const { fallback } = options;
+  const { fallback, bigint } = options;
   check(
     fallback === undefined || typeof fallback === "function" && queues !== undefined,
     "`fallback` must be a function, and needs `queues`",
+  );
+  check(
+    bigint === undefined || typeof bigint === "boolean" && fallback !== undefined,
+    "`bigint` must be true or false, and is only for `fallback`: a handler has its own",
   );
   check(
     Array.isArray(options.handlers) && (options.handlers.length > 0 || fallback !== undefined),
@@ -168,6 +174,7 @@ export function settingsOf<Use>(options: GivenOptions<Use>): Settings {
     key: key || undefined,
     handlers,
     fallback,
+    bigint,
     concurrency,
     queues,
     leaseMs,

@@ -3,7 +3,8 @@
  * @module
  */
 import assert from "node:assert/strict";
-import { readJson, writeJson } from "../../../sdk/typescript/client/json_text.ts";
+import { parseValue } from "../../../runtime/json/values.ts";
+import { writeJson } from "../../../sdk/typescript/client/json_text.ts";
 import { pauseInTurn } from "../../support/eventually.ts";
 
 /** A wait that takes longer hangs. It is short enough that the suite still reports the rest. */
@@ -125,7 +126,7 @@ export class Program implements AsyncDisposable {
   async #line(at: number): Promise<unknown> {
     await until(() => this.#lines[at] ?? this.#status, () => `a line\n${this.errors}`);
     assert.ok(this.#lines[at], `the program exited with ${this.#status?.code}\n${this.errors}`);
-    return readJson(this.#lines[at].text, true);
+    return parseValue(this.#lines[at].text, true);
   }
 
   async #readLines(): Promise<void> {

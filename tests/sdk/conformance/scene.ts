@@ -3,7 +3,8 @@
  * @module
  */
 import assert from "node:assert/strict";
-import { readJson, writeJson } from "../../../sdk/typescript/client/json_text.ts";
+import { parseValue } from "../../../runtime/json/values.ts";
+import { writeJson } from "../../../sdk/typescript/client/json_text.ts";
 import { FINAL_STATES, type JobView } from "../../support/client.ts";
 import { Balancer } from "./balancer.ts";
 import { Program, until } from "./program.ts";
@@ -124,7 +125,7 @@ export class Scene implements AsyncDisposable {
       return !isRepeated && { status: response.status, text };
     }, () => `an answer to ${method} ${path}`);
     assert.ok(status < 300, `${method} ${path}: ${status} ${text}`);
-    return readJson(text, true) as Body;
+    return parseValue(text, true) as Body;
   }
 
   /** Submits a job for a handler of the program, and returns its id. */

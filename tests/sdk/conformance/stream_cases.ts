@@ -3,7 +3,7 @@
  * @module
  */
 import assert from "node:assert/strict";
-import { readJson } from "../../../sdk/typescript/client/json_text.ts";
+import { parseValue } from "../../../runtime/json/values.ts";
 import { until } from "./program.ts";
 import {
   type Action,
@@ -61,7 +61,7 @@ export async function read(scene: Scene, id: string, count = Infinity): Promise<
         const [type, data] = ["event: ", "data: "].map((name) =>
           lines.find((line) => line.startsWith(name))?.slice(name.length)
         );
-        if (type && type !== "bye") events.push({ ...readJson(data!, true) as object, type });
+        if (type && type !== "bye") events.push({ ...parseValue(data!, true) as object, type });
       }
       if (isEnough()) break;
     }

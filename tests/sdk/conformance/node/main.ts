@@ -13,7 +13,8 @@ import {
   RefusedError,
   UnreachableError,
 } from "../../../../sdk/typescript/client.ts";
-import { readJson, writeJson } from "../../../../sdk/typescript/client/json_text.ts";
+import { parseValue } from "../../../../runtime/json/values.ts";
+import { writeJson } from "../../../../sdk/typescript/client/json_text.ts";
 import {
   createWorker,
   defineJob,
@@ -488,7 +489,7 @@ async function* inputLines(): AsyncGenerator<string> {
 async function serveCalls({ url, urls, key }: Settings): Promise<void> {
   const client = createClient({ url: urls ?? url, key: key ?? undefined, bigint: true });
   for await (const line of inputLines()) {
-    const call = readJson(line, true) as Call;
+    const call = parseValue(line, true) as Call;
     const outcome = await answer(client, call).then((ok) => ({ ok }), errorOf);
     process.stdout.write(`${writeJson(outcome)}\n`);
   }
