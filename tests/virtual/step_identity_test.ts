@@ -78,7 +78,7 @@ Deno.test("parallel steps may share a name if they have keys, and each has its i
 });
 
 Deno.test("a key that identifies nothing is refused", async () => {
-  for (const key of [undefined, null, "", 1.5, NaN, 2 ** 53, {}, "x".repeat(200)] as string[]) {
+  for (const key of [undefined, null, "", 1.5, NaN, 1e21, {}, "x".repeat(200)] as string[]) {
     const step = await start({ main: (ctx) => ctx.step("pay", () => assert.fail(), { key }) });
     await assert.rejects(step.job.result(), /StepRefusedError.* key (must be|can have 193)/);
     const wait = await start({ main: (ctx) => ctx.sleep("1s", { key }) });
