@@ -3,6 +3,7 @@
  * @module
  */
 import { parseAsWritten } from "../runtime/json/numbers.ts";
+import { isLoopback } from "../runtime/http/addresses.ts";
 import {
   type AnyHandlers,
   type Client,
@@ -20,12 +21,14 @@ import type { World } from "./world.ts";
 /** Where a node is asked when nobody says. */
 export const URL_DEFAULT = "http://127.0.0.1:8080";
 
+const SCHEME = /^[a-z][a-z0-9+.-]*:\/\//i;
+
 /**
  * The address of a node as people give it: with its path, where a proxy serves it below one; without `http://` too; or
  * as a browser shows the dashboard or the pages of the API. Throws when it is none.
  */
 function nodeUrl(given: string): string {
-  const url = /^[a-z][a-z0-9+.-]*:\/\//i.test(given) ? given : `http://${given}`;
+  const url = SCHEME.test(given) ? given : `http://${given}`;
   const parsed = URL.parse(url);
   if (parsed === null || /[\s/],\s*$/.test(url) || !/^https?:$/.test(parsed.protocol)) {
     throw new Error(`${given} is not a valid node URL: use http://HOST:PORT`);
@@ -35,9 +38,24 @@ function nodeUrl(given: string): string {
 
 /** The addresses in `--url`. A comma in a path or a password separates nothing, unless a scheme follows it. */
 export function nodeUrls(given: string): string[] {
+  return partsOf(given).map(nodeUrl);
+}
+
+function partsOf(given: string): string[] {
   return given.split(/\s*,\s*(?=https?:\/\/)/i)
-    .flatMap((part) => /[/@]/.test(part.replace("://", "")) ? part : part.split(/\s*,\s*/))
-    .map(nodeUrl);
+    .flatMap((part) => /[/@]/.test(part.replace("://", "")) ? part : part.split(/\s*,\s*/));
+}
+
+/** Throws if a key or password would go to another machine in plain text, only because no scheme was written. */
+function refuseAssumedHttp(given: string, hasKey: boolean): void {
+  for (const part of partsOf(given).filter((one) => !SCHEME.test(one))) {
+    const { host, hostname, password } = new URL(nodeUrl(part));
+    if (!hasKey && password === "" || isLoopback(hostname)) continue;
+    throw new Error(
+      `the ${hasKey ? "key" : "password"} would go to ${host} without TLS: begin the address ` +
+        "with https://, or with http:// if the network is trusted",
+    );
+  }
 }
 
 /** By `--url`: the requests of one command keep to the node that they have found. */
@@ -117,13 +135,15 @@ export function clientOptions(asking: GlobalArguments, world: World): ClientOpti
   };
 }
 
-/** Throws when a key is named that is none. */
+/** Throws when a key is named that is none, or must not go to `url`. */
 export function keyOf(
-  { credentials }: Pick<GlobalArguments, "credentials">,
+  { credentials, url }: Pick<GlobalArguments, "credentials" | "url">,
   { env, readText }: Pick<World, "env" | "readText">,
 ): string | undefined {
   const [ORRERY_KEY, ORRERY_KEY_FILE] = [env("ORRERY_KEY"), env("ORRERY_KEY_FILE")];
-  return chosenKey(credentials, { ORRERY_KEY, ORRERY_KEY_FILE }, readText);
+  const key = chosenKey(credentials, { ORRERY_KEY, ORRERY_KEY_FILE }, readText);
+  refuseAssumedHttp(url, key !== undefined);
+  return key;
 }
 
 /** Payloads and results are shown digit by digit. */

@@ -48,3 +48,22 @@ Deno.test("a command that may have been applied isn't repeated, and names its no
   assert.deepEqual(asked, ["a"]);
   assert.match(err, /^cannot reach http:\/\/a:1: reset/);
 });
+
+Deno.test("a key goes to another machine in plain text only with http://", async () => {
+  const sent = async (...args: string[]) => {
+    let requests = 0;
+    const answer = () => Promise.resolve(Response.json({ requests: ++requests }));
+    const { world, complaints } = fakeWorld({ fetch: answer });
+    await execute(["whoami", "--json", ...args], world, { version: "1" });
+    return requests > 0 || complaints.join();
+  };
+  const key = ["--key", "secret"];
+  assert.match(
+    `${await sent("--url", "localhost:1,jobs", ...key)}`,
+    /key would go to jobs without/,
+  );
+  assert.match(`${await sent("--url", "me:secret@jobs")}`, /password would go to jobs without/);
+  for (const url of ["http://jobs", "https://jobs", "localhost:1", "[::1]:1"]) {
+    assert.equal(await sent("--url", url, ...key), true);
+  }
+});

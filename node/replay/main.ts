@@ -60,9 +60,13 @@ async function replay(args: string[]): Promise<number> {
     console.log(HELP);
     return EXIT.fits;
   }
-  const url = nodeUrls(values.url ?? (env.ORRERY_URL || URL_DEFAULT));
+  const given = values.url ?? (env.ORRERY_URL || URL_DEFAULT);
+  const url = nodeUrls(given);
   const credentials = { key: values.key, keyFile: values["key-file"] };
-  const key = keyOf({ credentials }, { env: (name) => env[name], readText: Deno.readTextFileSync });
+  const key = keyOf({ credentials, url: given }, {
+    env: (name) => env[name],
+    readText: Deno.readTextFileSync,
+  });
   const trial = new Trial(new TrialSource([{ url, key }]), { timeout: values.timeout });
   const report = await replayFolder(trial, loaded.config);
   console.log(values.json ? JSON.stringify(report) : reportLines(report).join("\n"));
