@@ -27,6 +27,7 @@ const INTENDED: Readonly<Record<string, readonly RegExp[]>> = {
     // Without these fields, a password needs TLS.
     / › (channels › \* › requireTls|connections › \* › tls) › =: is gone$/,
     / › connections › \* › tls: was , is nothing \| null \| object$/,
+    / › handlers › dropLateResults: was boolean/,
     / › handlers › strict(: was boolean| › =: was false)/,
     / › perKey › inherit › =: was false, is true$/,
     / › pauseUndeclared( › =)?: was "never"/,
@@ -37,6 +38,7 @@ const INTENDED: Readonly<Record<string, readonly RegExp[]>> = {
     / › (submits?Changed: is gone$|effect: was "submitted-changed")/,
     // The inner types of a node, which had the removed settings and the state of older nodes.
     /^node.ts › .* › config › (guessesProgress|inherit): is gone$/,
+    /^node.ts › .* › dropLateResults: is gone$/,
     /^node.ts › .* › (hasOlderNodes|lacksMaxFailures|isStrictByDefault|keyedWaits): is gone$/,
   ],
   names: [

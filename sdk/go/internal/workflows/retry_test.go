@@ -229,7 +229,7 @@ func TestMiddlewareAndLoggerLearnOfTheLastTry(t *testing.T) {
 	contains(t, logged.String(), "step=pay try=2 error=declined")
 }
 
-func TestTimeoutFailsATryUnlessItsResultComesLate(t *testing.T) {
+func TestTimeoutFailsATryUnlessItKeepsItsLateResult(t *testing.T) {
 	s := newScene(t)
 	undo := s.child("undo")
 	s.start(func(ctx context.Context) (string, error) {
@@ -239,7 +239,7 @@ func TestTimeoutFailsATryUnlessItsResultComesLate(t *testing.T) {
 				return "", ctx.Err()
 			}
 			return "late", nil
-		}, &options{Timeout: time.Millisecond, Retry: retry, Undo: undo.Undo(nil)}))
+		}, &options{Timeout: time.Millisecond, Retry: retry, Undo: undo.Undo(nil), KeepLateResult: true}))
 		_, err := orrery.StepWith(ctx, "pay", func(ctx context.Context) (string, error) {
 			<-ctx.Done()
 			return "", ctx.Err()

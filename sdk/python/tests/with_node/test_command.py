@@ -235,7 +235,6 @@ def test_steps_show_while_they_run_and_outlast_a_failure(
     result_of(job)
     (step,) = job.timeline()["entries"]
     assert (step["state"], len(job.logs())) == ("completed", 1)
-    assert "If the result may be incomplete" in log_of(job)
     assert step["startedAt"] < step["endedAt"]
 
     result_of(client.submit("mail", str(note)))

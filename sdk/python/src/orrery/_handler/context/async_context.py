@@ -33,8 +33,8 @@ from .. import wait_calls as calls
 from ..attempt import Attempt
 from ..definition import Handler
 from ..replay.guard import Work
-from ..replay.step_runs import call_function
 from ..replay.late_results import cancellations
+from ..replay.step_runs import call_function
 from ..step_history import Step, Wait
 from ..step_options import StepOptions, StepWith, Undo, undo_of_call
 from ..wait_calls import ChildOptions, WaitCall
