@@ -43,6 +43,8 @@ export interface RequestPlan extends GlobalArguments {
   readonly remarks?: (answer: Answer) => readonly string[];
   /** Tells whether the answer says that what was asked for did not happen. */
   readonly failed?: (answer: Answer) => boolean;
+  /** Rejects if the request must not be sent. */
+  readonly check?: (plan: RequestPlan, world: World) => Promise<void>;
   /** For a request that is repeated: sends it and shows the answers itself. */
   readonly send?: (plan: RequestPlan, world: World) => Promise<ExitCode>;
   /** What goes on after the answer was shown; null: nothing. */
@@ -67,7 +69,10 @@ export type Values = ReturnType<typeof parseCommand>["values"];
 /** What a command adds to a plan. */
 export type Request =
   & Partial<
-    Pick<RequestPlan, "method" | "headers" | "body" | "notes" | "remarks" | "failed" | "send">
+    Pick<
+      RequestPlan,
+      "method" | "headers" | "body" | "notes" | "remarks" | "failed" | "check" | "send"
+    >
   >
   & Pick<RequestPlan, "path" | "show">
   & { readonly next?: (answer: Answer) => Pick<ProgramPlan, "operands" | "run"> };

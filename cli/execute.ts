@@ -58,6 +58,7 @@ export async function execute(
 
 /** Sends the request and shows its answer; then whatever goes on from there. */
 async function send(plan: RequestPlan, world: World): Promise<ExitCode> {
+  await plan.check?.(plan, world);
   const { response, text } = await exchange(plan, world);
   if (!response.ok) throw new RefusedError(problemOf(response, text));
   if (response.status === 204) {

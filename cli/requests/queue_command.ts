@@ -2,8 +2,17 @@
  * Queue command: `cli queue NAME` shows a queue; with options it sets what they name.
  * @module
  */
-import { type Answer, readNumber, type RequestCommand, type Values } from "../command.ts";
+import { PREVIOUS_RELEASE } from "../../runtime/version_order.ts";
+import {
+  type Answer,
+  readNumber,
+  type RequestCommand,
+  type RequestPlan,
+  type Values,
+} from "../command.ts";
+import { exchange } from "../connection.ts";
 import { table } from "../table.ts";
+import type { World } from "../world.ts";
 import {
   allLimitsText,
   keyLines,
@@ -92,6 +101,7 @@ export const QUEUE_COMMAND: RequestCommand = {
         path: `${path}/reset`,
         headers: { "content-type": "application/json" },
         body: JSON.stringify({ dryRun }),
+        check: (plan, world) => refuseOldNode(plan, world, dryRun),
         show: (answer) => `${queueText(answer)}\n${changesText(answer, dryRun)}`,
       };
     }
@@ -230,6 +240,19 @@ function queueText(answer: Answer): string {
     `in use  ${inUse.running} running` +
     (inUse.starts === null ? "" : `, ${inUse.starts} starts counted toward the rate limit`),
   ].join("\n");
+}
+
+/** A node before 0.10.0 ignores the body of a reset, and so its dry run. Its `/readyz` has no `Node-Time`. */
+async function refuseOldNode(plan: RequestPlan, world: World, isDryRun: boolean): Promise<void> {
+  const ready = { ...plan, method: "GET", path: "/readyz", headers: {}, body: null } as const;
+  const { response, text } = await exchange(ready, world);
+  const isOfNode = text.includes('"reasons"');
+  if (response.headers.has("node-time") || !isOfNode && !isDryRun) return;
+  throw new Error(
+    `nothing was done, because the node may be older than ${PREVIOUS_RELEASE}, and would then reset ` +
+      "the queue even in a dry run. Upgrade it (docs/upgrades.md). If it has that version, let your " +
+      "proxy pass GET /readyz and the header Node-Time",
+  );
 }
 
 function changesText(answer: Answer, isDryRun: boolean): string {

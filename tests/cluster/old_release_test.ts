@@ -1,5 +1,7 @@
 /** Real nodes and libraries of a release before the previous one are refused, and do no harm. */
 import assert from "node:assert/strict";
+import { execute } from "../../cli/execute.ts";
+import { fakeWorld } from "../../cli/testing/fake_world.ts";
 import { hasRedis } from "../../tools/redis.ts";
 import { clusterSeenBy } from "../scenarios/same_configuration.ts";
 import { commandOf, LANGUAGES } from "../sdk/conformance/languages.ts";
@@ -16,11 +18,15 @@ Deno.test("a node and the libraries of 0.9.0 are refused", { ignore }, async (te
   await using workspace = await Workspace.create();
   const named = (id: string) => ({ store: redis.url, args: ["--id", id] });
 
-  await test.step("a node doesn't start beside such a member", async () => {
+  await test.step("a node doesn't start beside such a member, and no queue is reset on it", async () => {
     const old = await workspace.start({ ...named("o"), source });
     const refused = workspace.launch(named("a"));
     assert.equal((await refused.exit()).code, 1);
     assert.match(refused.texts.join(), /used by o \(0\.9\.0\).*upgrade all nodes to \S+ first/);
+    const { world, complaints } = fakeWorld({ fetch });
+    const reset = ["queue", "mail", "--reset", "--dry-run", "--url", old.url];
+    await execute(reset, world, { version: "1" });
+    assert.match(complaints.join(), /nothing was done.*older than/);
     await old.end("SIGKILL");
   });
 

@@ -172,6 +172,23 @@ Deno.test("a dry run lists what a reset would change, and the reset what it has 
   assert.match(await orrery("queue a --reset"), /has changed no settings/);
 });
 
+Deno.test("no reset is sent to a node before 0.10.0, which knows no dry run", async () => {
+  const answers = {
+    old: () => Response.json({ ready: true, reasons: [] }),
+    proxy: () => new Response("not found", { status: 404 }),
+  };
+  const cases = [["old", ["--dry-run"]], ["old", []], ["proxy", ["--dry-run"]]] as const;
+  for (const [server, more] of cases) {
+    const asked: string[] = [];
+    const { world, complaints } = fakeWorld({
+      fetch: (url) => (asked.push(new URL(`${url}`).pathname), Promise.resolve(answers[server]())),
+    });
+    const code = await execute(["queue", "a", "--reset", ...more], world, { version: "1" });
+    assert.deepEqual([code, asked], [2, ["/readyz"]]);
+    assert.match(`${complaints}`, /nothing was done.*older than 0\.10\.0.*proxy/);
+  }
+});
+
 Deno.test("a queue that the file doesn't limit gets no warning, and is reset to no limits", async () => {
   const { client, logged } = await deployment()({});
   for (const name of ["a", "b"]) {
