@@ -19,7 +19,7 @@ import { type JobChange, type JobStep, withLogLine, withState } from "../job/ste
 import { isChildId } from "../job/submitting/child_ids.ts";
 import { besideJobs, RELAY_QUEUE, relayTaskOf } from "../job/submitting/relay.ts";
 import type { Place } from "./page.ts";
-import { type IsOrdered, keyIdOf, takesPlaceAtOnce } from "./turns.ts";
+import { type IsOrdered, keyIdOf, takesPlace, takesPlaceAtOnce } from "./turns.ts";
 
 const NAMED_WARNING =
   "this job submits jobs with an id or unique for an ordered key. Each of those takes its place " +
@@ -37,6 +37,8 @@ interface Call {
   readonly job: JobState;
   readonly key: ActorId;
   readonly kind: "job" | "item" | "named";
+  /** False for an item whose list takes its place when it is due. It may still join a list that has one. */
+  readonly isAtOnce: boolean;
 }
 
 /** (order.BI1) The new jobs must have their tickets. */
@@ -52,7 +54,7 @@ export function orderBesideRelays(
   const inserts = [...drafts];
   let warning: string | undefined;
   for (const ofKey of Map.groupBy(calls, ({ key }) => key).values()) {
-    warning ??= warningOf(ofKey, { continues });
+    warning ??= warningOf(ofKey.filter(({ isAtOnce }) => isAtOnce), { continues });
     const places = ofKey.flatMap(({ kind, id, job: { turn } }): Place[] =>
       kind === "job" && turn ? [[id, turn.ticket]] : []
     );
@@ -100,7 +102,9 @@ function callOf(
   if (draft.kind !== JOB_KIND || isChildId(draft.id)) return undefined;
   const job = decodeJob(draft as Snapshot);
   const spec = relayTaskOf(job.spec)?.spec ?? job.spec;
-  if (!takesPlaceAtOnce(spec, nowMs) || !isOrdered(spec.queue)) return undefined;
+  if (!takesPlace(spec) || !isOrdered(spec.queue)) return undefined;
+  const isAtOnce = takesPlaceAtOnce(spec, nowMs);
+  if (!isAtOnce && !isItem(spec)) return undefined;
   const kind = spec === job.spec ? "job" : isItem(spec) ? "item" : "named";
-  return { at, id: draft.id, job, key: keyIdOf(spec), kind };
+  return { at, id: draft.id, job, key: keyIdOf(spec), kind, isAtOnce };
 }

@@ -16,7 +16,7 @@
  * order.T6. A job that waits for its parents has no place, because they may need its key; only one that has begun keeps
  * its turn. The jobs that a flow releases together join in the flow's order. order.T7. A job that has inherited its key
  * has no place before it is due, because nobody has asked for the key to wait. Its deadline actor tells it that time,
- * since nothing else looks at it while its queue is paused or full.
+ * since nothing else may look at it while its key is paused or its queue is full.
  * @module
  */
 import { isBlockedBy } from "../job/blockers.ts";
@@ -25,7 +25,8 @@ import type { ActorId } from "../../runtime/ids.ts";
 import { ARM_AHEAD_MS, ATOMIC_INSERTS_MAX } from "../../runtime/limits.ts";
 import { type Draft, hasKey, type Snapshot } from "../../runtime/snapshot.ts";
 import { draftOfMoment } from "../deadline/behaviour.ts";
-import { decodeJob, encodeJob, JOB_KIND, queueOfLane } from "../job/codec.ts";
+import { decodeJob, encodeJob, JOB_KIND, newJob, queueOfLane } from "../job/codec.ts";
+import { dueAtMs } from "../job/collect/list.ts";
 import type { JobMessage } from "../job/messages.ts";
 import type { JobSpec } from "../job/spec.ts";
 import { isWaiting } from "../job/start.ts";
@@ -74,9 +75,10 @@ export function takesPlace({ concurrencyKey, keyOrigin }: JobSpec): boolean {
   return concurrencyKey !== null && keyOrigin !== "caller";
 }
 
-/** Tells whether such a job, if it is created at `nowMs`, takes that place at once (order.T7). */
+/** Tells whether such a job, or the list that such an item begins, takes that place when it is created at `nowMs`. */
 export function takesPlaceAtOnce(spec: JobSpec, nowMs: number): boolean {
-  return takesPlace(spec) && !(spec.keyOrigin === "submitter" && isAhead(spec.runAtMs, nowMs));
+  const job = newJob({ ...spec, runAtMs: dueAtMs(spec) }, nowMs);
+  return takesPlace(spec) && !isTooEarlyForPlace(job, nowMs);
 }
 
 /** Tells whether the job has inherited its key, and is scheduled for its first start (order.T7). */
@@ -84,14 +86,9 @@ export function joinsWhenDue({ spec, state, startedAtMs }: JobState): boolean {
   return spec.keyOrigin === "submitter" && state === "scheduled" && startedAtMs === null;
 }
 
-/** Tells whether such a job is not due yet, and so has no place. */
+/** Tells whether such a job is not due yet, and so has no place. It counts as due as soon as it may be woken for its start. */
 export function isTooEarlyForPlace(job: JobState, nowMs: number): boolean {
-  return joinsWhenDue(job) && isAhead(job.runAtMs, nowMs);
-}
-
-/** A job counts as due as soon as it may be woken for its start. */
-function isAhead(runAtMs: number, nowMs: number): boolean {
-  return runAtMs > nowMs + ARM_AHEAD_MS;
+  return joinsWhenDue(job) && job.runAtMs > nowMs + ARM_AHEAD_MS;
 }
 
 /** (order.T6) */
@@ -165,7 +162,8 @@ export function awaitTurn(
   if (message.kind !== "your-turn" || job.turn === undefined) return undefined;
   // Version 0.7.0 gave places to jobs that wait for their parents, and versions up to 0.10.0 to early ones.
   if (!mayHavePlace(job) || isTooEarlyForPlace(job, context.nowMs)) {
-    return moved(refused(job, "it can't have a place yet"), { job, joins: false, context });
+    const left = moved(refused(job, "it can't have a place yet"), { job, joins: false, context });
+    return withMoment(left, context);
   }
   return undefined;
 }
@@ -198,8 +196,9 @@ export function joinOrLeaveKey(
     !isBlockedBy(after, "parents");
   if (joins || (job.turn !== undefined && (isOver || hasMoved))) {
     const afterMs = message.kind === "release" && message.tellsKey ? JOIN_ANYWAY_AFTER_MS : 0;
-    return moved(step, { job, joins, afterMs, context });
+    return withMoment(moved(step, { job, joins, afterMs, context }), context);
   }
+  if (isOver && !mayHavePlace(job)) return withMoment(step, context);
   // A job that gets another spec is made anew, and keeps its place (order.T2).
   return job.turn && !after.turn ? withTurn(step, job.turn) : step;
 }
@@ -210,16 +209,16 @@ export function holdNewJobs(
   { context }: JobChange,
   { isOrdered }: TurnTerms,
 ): JobStep {
-  const drafts = step.carries?.inserts;
-  if (drafts === undefined) return step;
-  const held = withNewJobsHeld(step, { isOrdered, context });
-  // (order.T7) They got their keys after their deadlines were made. Those without room join when they would start.
-  const deadlines = drafts.flatMap((draft) => {
-    const job = jobInOrderedQueue(draft, isOrdered);
-    if (job === undefined || !isTooEarlyForPlace(job, context.nowMs)) return [];
-    return draftOfMoment(job.spec, job.runAtMs, { ...context, id: draft.id });
-  }).slice(0, Math.max(0, ATOMIC_INSERTS_MAX - held.carries!.inserts!.length));
-  return deadlines.length === 0 ? held : withInserts(held, deadlines);
+  // (order.T7) They got their keys after their deadlines were made.
+  return withNewJobsHeld(step, { isOrdered, context, lackMoments: true });
+}
+
+/** `step` with a deadline actor for the time of its job, if that is too early for its place (order.T7). */
+function withMoment(step: JobStep, context: ReducerContext): JobStep {
+  const { state: job, carries: { inserts = [] } = {} } = step;
+  const needsOne = mayHavePlace(job) && isTooEarlyForPlace(job, context.nowMs) &&
+    inserts.length < ATOMIC_INSERTS_MAX;
+  return needsOne ? withInserts(step, [draftOfMoment(job.spec, job.runAtMs, context)]) : step;
 }
 
 /** Undefined: the draft is no job with a key in an ordered queue. */
@@ -287,27 +286,41 @@ function withTurn(step: JobStep, turn: JobState["turn"]): JobStep {
   return withState(step, turn === undefined ? rest : { ...rest, turn });
 }
 
-/** Jobs in a commit that has no room for the entry join when they would start. */
+/**
+ * Jobs in a commit that has no room for the entry join when they would start. An early one for whose deadline actor it
+ * has no room joins now, and makes that actor when its key calls it (order.T7).
+ */
 function withNewJobsHeld<State extends CreatesJobs, Reply, Effect>(
   step: Step<State, Reply, Effect>,
-  { isOrdered, context }: { readonly isOrdered: IsOrdered; readonly context: ReducerContext },
+  { isOrdered, context, lackMoments = false }: {
+    readonly isOrdered: IsOrdered;
+    readonly context: ReducerContext;
+    /** No deadline actor tells the early jobs their time yet. */
+    readonly lackMoments?: boolean;
+  },
 ): Step<State, Reply, Effect> {
   const drafts = step.carries?.inserts;
   if (drafts === undefined || drafts.length >= ATOMIC_INSERTS_MAX) return step;
-  const joins = (draft: Omit<Draft, "shard">) => {
-    const job = jobInOrderedQueue(draft, isOrdered);
-    return job !== undefined && job.turn === undefined && takesPlace(job.spec) &&
-      !isTooEarlyForPlace(job, context.nowMs);
-  };
-  if (!drafts.some(joins)) return step;
   const ticket = ticketOf(`${context.unique} new`);
   const places = new Map<ActorId, Place[]>();
-  const inserts = drafts.map((draft) => {
-    if (!joins(draft)) return draft;
-    const key = keyIdOf(decodeJob(draft as Snapshot).spec);
-    places.set(key, [...places.get(key) ?? [], [draft.id, ticket]]);
-    return heldDraft(draft, ticket);
-  });
+  const inserts = [...drafts];
+  for (const [at, draft] of drafts.entries()) {
+    const job = jobInOrderedQueue(draft, isOrdered);
+    if (job === undefined || job.turn !== undefined || !takesPlace(job.spec)) continue;
+    const isEarly = isTooEarlyForPlace(job, context.nowMs);
+    if (isEarly && !lackMoments) continue;
+    if (isEarly && inserts.length + 1 < ATOMIC_INSERTS_MAX) {
+      inserts.push(draftOfMoment(job.spec, job.runAtMs, { ...context, id: draft.id }));
+    } else {
+      places.getOrInsert(keyIdOf(job.spec), []).push([draft.id, ticket]);
+      inserts[at] = { ...draft, ...encodeJob({ ...job, turn: { ticket, isHeld: true } }) };
+    }
+  }
+  if (places.size === 0) {
+    return inserts.length === drafts.length
+      ? step
+      : { ...step, carries: { ...step.carries, inserts } };
+  }
   const { lastJoin } = step.state;
   const after = lastJoin !== undefined && { after: entryId(context.id, lastJoin) }; // (order.T4)
   const news = Array.from(places, ([key, join], at) => ({ key, join, ...(at === 0 && after) }));

@@ -12,6 +12,7 @@ import { folderOfRelease, hasRelease } from "../support/previous_release.ts";
 const ignore = !await hasRelease("0.10.0");
 const ORDERED = { queues: { default: { perKey: { ordered: true, inherit: true } } } };
 const ACCOUNT = { concurrencyKey: "account-7" };
+const TENANT = { name: "account-7" };
 
 /** One store, and a node that `start` replaces without a shutdown. */
 async function setup(config: Record<string, unknown> = {}) {
@@ -101,7 +102,7 @@ for (const [first, second] of [["old", "new"], ["new", "old"], ["new", "new"]] a
       ignore,
     },
     async () => {
-      const { client, pass, start } = await setup(ORDERED);
+      const { client, pass, post, start } = await setup(ORDERED);
       const ran: unknown[] = [];
       const handlers = [
         { name: "note", run: (_: unknown, payload: unknown) => void ran.push(payload) },
@@ -120,8 +121,12 @@ for (const [first, second] of [["old", "new"], ["new", "old"], ["new", "new"]] a
       await pass("10m");
       assert.deepEqual(ran, ["next"]);
       await client.submit("holds", null, ACCOUNT);
+      // Nothing looks at the due jobs of a paused tenant, and 0.10.0 tells no job its time.
+      await pass("1s");
+      if (second === "new") await post("/tenants/pause", TENANT);
       await pass("25h");
       await client.submit("note", "last", ACCOUNT);
+      await post("/tenants/resume", TENANT);
       assert.deepEqual(ran, ["next"]);
       await pass("1d");
       assert.deepEqual(ran, ["next", "reminder", "last"]);

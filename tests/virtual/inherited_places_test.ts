@@ -19,6 +19,13 @@ function setup() {
       holds: (ctx) => ctx.waitFor("go"),
       submits: (ctx, [name, payload, options]: [string, unknown, object]) =>
         ctx.submit(name, payload, options),
+      submitsMany: (ctx, length: number) =>
+        Promise.all(Array.from({ length }, () => ctx.submit("remind", "reminder", LATER))),
+      async submitsBoth(ctx) {
+        await ctx.step("item", () => ctx.submit("digest", 1));
+        await ctx.sleep("1s");
+        await ctx.submit("note", 2);
+      },
       detaches: (ctx) => void ctx.call("remind", "reminder", { ...LATER, detached: true }),
       async undoes(ctx) {
         await ctx.step("book", () => "reminder", { undo: { name: "remind" } });
@@ -206,4 +213,23 @@ Deno.test("detached children and undos that inherit the key block nothing", asyn
   await run("holds");
   await pass("3d");
   assert.deepEqual(ran, ["reminder", "next", "reminder"]);
+});
+
+Deno.test("more reminders than a commit has deadlines for are not overtaken either", async () => {
+  const { orrery, pass, ran, run } = setup();
+  await run("submitsMany", 90);
+  await run("note", "next");
+  assert.deepEqual(ran, ["next"]);
+  await orrery("tenant pause account-7");
+  await pass("73h");
+  await run("note", "after");
+  await orrery("tenant resume account-7");
+  await pass("1m");
+  assert.deepEqual([ran.length, ran.at(-1)], [92, "after"]);
+});
+
+Deno.test("an item that inherits the key, and so takes no place yet, gets no warning about its order", async () => {
+  const { run, log } = setup();
+  const { id } = await run("submitsBoth");
+  assert.doesNotMatch(`${await log(id)}`, /ordered key/);
 });

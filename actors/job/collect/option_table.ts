@@ -7,7 +7,7 @@
  */
 import { expiresAtMs } from "../deadlines/expiry.ts";
 import type { JobSpec } from "../spec.ts";
-import { isItem, type OpenSpec } from "./list.ts";
+import { dueAtMs, type OpenSpec } from "./list.ts";
 
 type Differs = (item: OpenSpec, list: OpenSpec) => boolean;
 
@@ -117,11 +117,6 @@ function isDueAtOtherTime(item: OpenSpec, list: OpenSpec): boolean {
   if (item.collect.waitMs === waitMs) return false;
   const closeMs = Math.min(Math.max(waitMs / 10, SAME_MOMENT_MS_MIN), SAME_MOMENT_MS_MAX);
   return Math.abs(dueAtMs(item) - dueAtMs(list)) > closeMs;
-}
-
-function dueAtMs(spec: OpenSpec): number {
-  const { runAtMs, collect } = spec;
-  return isItem(spec) ? runAtMs + collect.waitMs : runAtMs;
 }
 
 function refused(instead: string): Extract<ItemMeaning, { kind: "refused" }> {
