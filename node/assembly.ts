@@ -167,7 +167,6 @@ export function assemble(options: AssemblyOptions): Assembly {
     keyRules: {
       inherits: (queue) => queues.inherits(queue),
       isOrdered: (queue) => queues.isOrdered(queue),
-      declinesKeys: (queue) => queues.declinesKeys(queue),
       restraintOf: (queue, key) => queues.restraintOf(queue, key),
     },
     valueBytesMax: config.limits.valueKiB * 1024,

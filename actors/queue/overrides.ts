@@ -1,14 +1,13 @@
 /**
  * Overrides: says where a queue's stored settings take the place of those in the configuration.
  *
- * Intuition: only a queue to which the configuration gives settings has something to override, apart from the default
- * of `perKey.inherit`. Limits of keys that the
+ * Intuition: only a queue to which the configuration gives settings has something to override. Limits of keys that the
  * configuration doesn't name are additions. They are no reason for a warning, but a reset drops them, so any advice to
  * reset names them.
  * @module
  */
 import { NAMED_SPANS } from "../../runtime/duration.ts";
-import { isLimited, ownLimits, type Rate, type RunLimits } from "../limiter/limits.ts";
+import { ownLimits, type Rate, type RunLimits } from "../limiter/limits.ts";
 import type { QueueState } from "./state.ts";
 
 /** How many differences, and how many keys, a warning names. */
@@ -44,21 +43,14 @@ export function overriddenSettings(inForce: QueueState, configured: QueueState):
 export function overrideWarning(inForce: QueueState, configured: QueueState): string | undefined {
   const differences = overriddenSettings(inForce, configured)
     .map(({ setting, from, to }) => `${setting} is ${from}, not ${to}`);
-  if (differences.length === 0) return escapeWarning(inForce, configured);
+  if (differences.length === 0) return undefined;
   return `the stored settings of the queue ${inForce.name} override cluster.json: ` +
     `${firstFew(differences, "; ")}. ${resetAdvice(inForce, configured)}`;
 }
 
-/** For a queue that limits keys, and whose `perKey.inherit` is off although nobody may have chosen that. */
-function escapeWarning(queue: QueueState, configured: QueueState): string | undefined {
-  const { name, perKey, keys, followsConfiguration } = queue;
-  if (perKey.inherit !== undefined || followsConfiguration || !configured.perKey.inherit) {
-    return undefined;
-  }
-  if (!isLimited(perKey) && keys === undefined) return undefined;
-  return `the settings of the queue ${name} were stored without perKey.inherit, so the jobs that a ` +
-    `tenant's job creates there escape that tenant's limits. Run: orrery queue ${name} --inherit true, ` +
-    "or --inherit false if you mean that";
+/** The `perKey.inherit` that counts. Undefined: the queue was stored without one, and the configuration has it on. */
+export function inheritOf(inForce: QueueState, configured: QueueState): boolean | undefined {
+  return inForce.perKey.inherit ?? (configured.perKey.inherit ? undefined : false);
 }
 
 /** The warning for the change after which a queue no longer follows the configuration. */
@@ -88,7 +80,8 @@ function changesOf(
   keys: readonly string[],
 ): SettingChange[] {
   const wanted = new Map(fieldsOf(after, keys));
-  return fieldsOf(before, keys)
+  const inherit = inheritOf(before, after) ?? true;
+  return fieldsOf({ ...before, perKey: { ...before.perKey, inherit } }, keys)
     .map(([setting, from]) => ({ setting, from, to: wanted.get(setting)! }))
     .filter(({ from, to }) => from !== to);
 }

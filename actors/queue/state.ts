@@ -26,8 +26,8 @@ export interface QueueState extends QueueLimits {
     /** The jobs of each key run one at a time, in the order of their acceptance (actors/order/). */
     readonly ordered?: boolean;
     /**
-     * Jobs that handlers create get their parent's key (actors/job/submitting/inherited_keys.ts). Absent: they don't, but
-     * that may be nobody's choice, because 0.10.0 and earlier stored their default and an explicit false alike.
+     * Jobs that handlers create get their parent's key (actors/job/submitting/inherited_keys.ts). Absent: 0.10.0 or earlier
+     * has stored the queue, with its default or an explicit false (submit.IK4).
      */
     readonly inherit?: boolean;
   };

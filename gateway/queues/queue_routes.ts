@@ -17,6 +17,7 @@ import { covers, OWN_PREFIX } from "../../actors/queue/namespaces.ts";
 import { controlKindOfQueue } from "../../actors/queue/own_traffic.ts";
 import {
   detachWarning,
+  inheritOf,
   isSetByConfiguration,
   overrideWarning,
   resetChanges,
@@ -314,7 +315,7 @@ async function currentView(
 function changed(now: QueueSettings, asked: z.output<typeof queueSettingsSchema>): QueueUpdate {
   const { paused = now.paused, concurrency = now.concurrency, rate = now.rate, perKey } = asked;
   const inherit = perKey?.inherit ?? now.perKey.inherit;
-  const keys = perKey === null ? UNLIMITED : {
+  const keys = perKey === null ? { ...UNLIMITED, inherit: false } : {
     concurrency: perKey?.concurrency === undefined ? now.perKey.concurrency : perKey.concurrency,
     rate: perKey?.rate === undefined ? now.perKey.rate : perKey.rate,
     ...((perKey?.ordered ?? now.perKey.ordered) && { ordered: true }),
@@ -376,7 +377,7 @@ function view(
     perKey: {
       ...limitsView(perKey),
       ...(perKey.ordered && { ordered: true }),
-      ...(perKey.inherit && { inherit: true }),
+      ...(inheritOf(settings, configured) !== false && { inherit: true }),
     },
     ...(keys.length > 0 && { keys: Object.fromEntries(keys) }),
     ...(shared.length > 0 && { namespaceSlots: Object.fromEntries(shared) }),

@@ -20,6 +20,7 @@ import {
 } from "../../actors/queue/behaviour.ts";
 import { NamedPauses } from "../../actors/queue/named_pauses.ts";
 import { covers, namespacesOver, OWN_PREFIX } from "../../actors/queue/namespaces.ts";
+import { inheritOf } from "../../actors/queue/overrides.ts";
 import { isQueuePattern, patternOver, queuePattern } from "../../actors/queue/pauses.ts";
 import { isLimited, limitsOfKey, UNLIMITED } from "../../actors/limiter/limits.ts";
 import { type SettingKind, SettingsCache } from "../../runtime/actor/settings_cache_driver.ts";
@@ -158,14 +159,9 @@ export class QueueSettingsCache {
     return name === RELAY_QUEUE || this.#settings.get(name)?.perKey.ordered === true;
   }
 
-  /** Whether jobs that handlers create in the queue get their parent's key. */
-  inherits(name: string): boolean {
-    return this.settings(name).perKey.inherit === true;
-  }
-
-  /** Whether somebody has set the queue's `perKey.inherit` to false. */
-  declinesKeys(name: string): boolean {
-    return (this.settings(name).perKey.inherit ?? this.configured(name).perKey.inherit) === false;
+  /** Whether jobs that handlers create in the queue get their parent's key; undefined: it was stored without that setting. */
+  inherits(name: string): boolean | undefined {
+    return inheritOf(this.settings(name), this.configured(name));
   }
 
   /** What holds back the jobs of this key in the queue; undefined: nothing. */

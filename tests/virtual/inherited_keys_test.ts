@@ -1,25 +1,28 @@
 /** Children of a tenant's jobs, with and without `perKey.inherit`. */
 import assert from "node:assert/strict";
-import type { HandlerContext } from "../../mod.ts";
-import type { Client } from "../../sdk/typescript/client.ts";
+import { UNLIMITED } from "../../actors/limiter/limits.ts";
+import { draftOfQueue } from "../../actors/queue/behaviour.ts";
 import { only, protocolNode } from "../support/protocol_node.ts";
 import { commandNode } from "../support/command_node.ts";
 import { effects, fatal } from "../support/workflow_node.ts";
+
+type Node = ReturnType<typeof commandNode>;
 
 const ACME = { queue: "shop", concurrencyKey: "acme" };
 const leaf = () => {};
 const shopWith = (perKey: object) => ({ queues: { shop: { perKey } } });
 
 /** The key of each job of `leaf`, by its payload. */
-async function keysOf({ client }: ReturnType<typeof commandNode>) {
+async function keysOf({ client }: Node) {
   const { jobs } = await client.jobs({ name: "leaf" });
   return Object.fromEntries(jobs.map(({ payload, concurrencyKey }) => [payload, concurrencyKey]));
 }
 
 /** Stores the queue without `perKey.inherit`, as 0.10.0 did when its limits were changed through the API. */
-async function storeWithoutInherit({ queues }: Client, queue: string, limits?: object) {
-  const stored = await queues.put(queue, { perKey: null });
-  return limits ? await queues.put(queue, limits) : stored;
+async function storeWithoutInherit({ world, nowMs, pass }: Node, name: string, limits: object) {
+  const perKey = { ...UNLIMITED, ...limits };
+  await world.system.create(draftOfQueue({ name, paused: false, ...UNLIMITED, perKey }, nowMs()));
+  await pass("10s");
 }
 
 /** A fan-out that starts ten children a second, and the tenants of those that have run. */
@@ -91,18 +94,15 @@ Deno.test("a tenant's rate and pause hold for its fan-out", async () => {
   assert.deepEqual([started.length, await log(acme.id)], [63, []]);
 });
 
-Deno.test("the log says once that children escape a pause, and the setting catches the rest of the fan-out", async () => {
-  const { client, pass, started, orrery, log } = flood();
-  await storeWithoutInherit(client, "shop");
-  const { id } = await client.submit("main", ["acme", 200], ACME);
+Deno.test("turning inheritance on catches the rest of a fan-out", async () => {
+  const { client, pass, started, orrery } = flood();
+  await client.queues.put("shop", { perKey: null });
+  await client.submit("main", ["acme", 200], ACME);
   await pass("2s");
-  assert.deepEqual(await log(id), [], "there is nothing to escape yet");
   await orrery("tenant pause acme");
+  const escaping = started.length;
   await pass("3s");
-  assert.deepEqual(await log(id), [
-    'this job creates jobs of mail without a concurrencyKey, so they escape the pause of its key "acme". ' +
-    "To give them that key, set perKey.inherit on their queue: orrery queue shop --inherit true",
-  ]);
+  assert.ok(started.length > escaping + 10);
   assert.match(await orrery("queue shop --inherit true"), /each key .*, inherited by child jobs/);
   const before = started.length;
   await pass("1m");
@@ -113,55 +113,36 @@ Deno.test("the log says once that children escape a pause, and the setting catch
   assert.doesNotMatch(await orrery("queue shop --inherit false"), /inherited/);
 });
 
-Deno.test("each way to escape a limit is logged once, unless the handler has chosen a key", async () => {
-  const runs = {
-    calls: async (ctx: HandlerContext) => {
-      for (const round of [1, 2]) await ctx.call("leaf", round);
-    },
-    // The signal's outcome takes the one journal of the commit that creates the child.
-    races: (ctx: HandlerContext) => Promise.all([ctx.waitFor("go"), ctx.call("leaf", 0)]),
-    submits: (ctx: HandlerContext) => ctx.submit("leaf", 0, { id: "receipt" }),
-    continues: async (ctx: HandlerContext, round: number | null) => {
-      await ctx.submit("leaf", round);
-      if (round !== 3) await ctx.continueAsNew((round ?? 0) + 1);
-    },
-    undoes: async (ctx: HandlerContext) => {
-      await ctx.step("book", () => 0, { undo: "leaf" });
-      throw fatal("declined");
-    },
-    chooses: async (ctx: HandlerContext) => {
-      await ctx.call("leaf", 0, { inheritKey: false });
-      await ctx.call("leaf", 1, { concurrencyKey: "acme" });
-    },
-  };
-  const { client, pass, log } = commandNode({ leaf, ...runs });
-  await storeWithoutInherit(client, "shop", { keys: { acme: { concurrency: 2 } } });
-  for (const name of Object.keys(runs)) {
-    await client.submit(name, null, { ...ACME, id: name, delay: "1s" });
+Deno.test("in a queue that 0.10.0 has stored, new jobs inherit the key, but change no order and no list", async () => {
+  for (const ordered of [false, true]) {
+    const lists: unknown[] = [];
+    const node = commandNode({
+      leaf,
+      digest: { collect: { wait: "10s" }, run: (_: unknown, list: unknown) => lists.push(list) },
+      async main(ctx) {
+        await ctx.call("leaf", `call ${ctx.concurrencyKey}`);
+        await ctx.submit("digest", ctx.concurrencyKey);
+      },
+      async actor(ctx, isNext) {
+        if (isNext) return await ctx.waitFor("never");
+        await ctx.submit("leaf", "submit");
+        await ctx.continueAsNew(true);
+      },
+    });
+    const { client, pass, count } = node;
+    await storeWithoutInherit(node, "shop", { concurrency: 2, ...(ordered && { ordered }) });
+    const { perKey, warnings } = await client.queues.get("shop");
+    assert.deepEqual([perKey.inherit, warnings], [true, undefined]);
+    for (const concurrencyKey of ["acme", "zeta"]) {
+      await client.submit("main", null, { ...ACME, concurrencyKey });
+      await pass("1s");
+    }
+    await client.submit("actor", null, ACME);
+    await pass("1m");
+    const keys = { "call acme": "acme", "call zeta": "zeta", submit: "acme" };
+    assert.deepEqual([await keysOf(node), lists], [keys, [["acme", "zeta"]]]);
+    assert.equal(await count({ name: "leaf", state: "completed" }), 3);
   }
-  await client.job("races").signal("go");
-  await client.submit("calls", null, { ...ACME, id: "unlimited", concurrencyKey: "zeta" });
-  await pass("1m");
-  const said: Record<string, number> = {};
-  for (const id of [...Object.keys(runs), "unlimited"]) {
-    said[id] = (await log(id)).filter((line) => line.includes("escape the limit")).length;
-  }
-  const once = { calls: 1, races: 1, submits: 1, continues: 1, undoes: 1 };
-  assert.deepEqual(said, { ...once, chooses: 0, unlimited: 0 });
-});
-
-Deno.test("the warning also comes if only the queue of a later child limits the key", async () => {
-  const { client, log } = commandNode({
-    leaf,
-    upload: (ctx) =>
-      Promise.all([ctx.call("leaf", 0), ctx.callEach("leaf", [1, 2], { queue: "embeddings" })]),
-  });
-  await storeWithoutInherit(client, "embeddings", { perKey: { concurrency: 2 } });
-  await (await client.submit("upload", null, { ...ACME, id: "u" })).result();
-  assert.match(
-    only(await log("u")),
-    /escape the limit of its key "acme".* queue embeddings --inherit/,
-  );
 });
 
 Deno.test("with ordered keys, children run within their parent's turn, and submitted jobs take the last place", async () => {
@@ -254,22 +235,19 @@ Deno.test("a handler's default key goes before the inherited one, without a warn
   assert.deepEqual(await log(naming.id), []);
 });
 
-Deno.test("children escape a limit without a warning only if the file or the API turns inheritance off", async () => {
+Deno.test("children escape the limit of such a queue only if the file or the API turns inheritance off", async () => {
   for (const chooser of ["nobody", "file", "API"]) {
-    const { client, pass, log } = flood(chooser === "file" ? shopWith({ inherit: false }) : {});
-    await storeWithoutInherit(client, "shop", { perKey: { concurrency: 2 } });
+    const node = flood(chooser === "file" ? shopWith({ inherit: false }) : {});
+    const { client, pass, log } = node;
+    await storeWithoutInherit(node, "shop", { concurrency: 2 });
     if (chooser === "API") await client.queues.put("shop", { perKey: { inherit: false } });
-    const { warnings } = await client.queues.put("shop", { concurrency: 50 });
-    const { id } = await client.submit("main", ["acme", 3], ACME);
+    const { perKey } = await client.queues.put("shop", { concurrency: 50 });
+    const { id } = await client.submit("main", ["acme", 1], ACME);
     await pass("10s");
     const { jobs } = await client.jobs({ name: "mail" });
-    assert.deepEqual(jobs.map(({ concurrencyKey }) => concurrencyKey), [null, null, null]);
     assert.deepEqual(
-      [
-        (await log(id)).length,
-        /stored without perKey.inherit.*shop --inherit true/.test(`${warnings}`),
-      ],
-      chooser === "nobody" ? [1, true] : [0, false],
+      [only(jobs).concurrencyKey, perKey.inherit, await log(id)],
+      chooser === "nobody" ? ["acme", true, []] : [null, undefined, []],
       chooser,
     );
   }

@@ -7,7 +7,9 @@
  * Invariants: submit.IK1. A key that a handler has named or declined stays. submit.IK2. A child that has inherited its
  * key takes no place in that key's order, because whoever has the turn may be waiting for it. Nor does one that names a
  * key whose turn one of its callers has. submit.IK3. A job's log says once that its new jobs escape its key's limit or
- * pause, or wait behind a job that goes on. With its items, it says that their inherited key splits their list.
+ * pause in another queue, or wait behind a job that goes on. With its items, it says that their inherited key splits their list.
+ * submit.IK4. In a queue that was stored without `perKey.inherit`, new jobs get their key's limits and pause, but no place
+ * in its order, and items get no key. 0.10.0 stored a chosen false so too, and these two could block a key or split a list.
  * Not here: when a submitted job takes its place (order.T7).
  * @module
  */
@@ -23,11 +25,9 @@ import { relayJob, relayTaskOf } from "./relay.ts";
 
 /** What the queues' settings say now. */
 export interface KeyRules {
-  /** Tells whether the queue has `perKey.inherit`. */
-  inherits(queue: string): boolean;
+  /** The queue's `perKey.inherit`; undefined: it was stored without (submit.IK4). */
+  inherits(queue: string): boolean | undefined;
   isOrdered(queue: string): boolean;
-  /** Tells whether the configuration sets the queue's `perKey.inherit` to false, so that it is meant. */
-  declinesKeys(queue: string): boolean;
   /** What holds back the jobs of a key in a queue; undefined: nothing. */
   restraintOf(queue: string, key: string): "limit" | "pause" | undefined;
 }
@@ -113,17 +113,12 @@ function keyedJob(
     return { spec: isInTurn ? { ...spec, keyOrigin: "caller" } : spec }; // (submit.IK2)
   }
   if (key === null) return { spec };
-  if (!rules.inherits(spec.queue)) {
-    if (rules.declinesKeys(spec.queue)) return { spec };
-    const restraint = rules.restraintOf(queue, key) ?? rules.restraintOf(spec.queue, key);
-    const warning = restraint &&
-      `without a concurrencyKey, so they escape the ${restraint} of its key "${key}". To give them ` +
-        `that key, set perKey.inherit on their queue: orrery queue ${spec.queue} --inherit true`;
-    return { spec, warning };
-  }
+  const inherits = rules.inherits(spec.queue);
+  if (!(inherits ?? !isItem(spec))) return { spec }; // (submit.IK4)
   const heir = { ...spec, concurrencyKey: key };
   const escaping = whyEscaping(heir, queue, rules);
-  if (isAwaited) return { spec: { ...heir, keyOrigin: "caller" }, warning: escaping }; // (submit.IK2)
+  // (submit.IK2, submit.IK4)
+  if (isAwaited || !inherits) return { spec: { ...heir, keyOrigin: "caller" }, warning: escaping };
   if (!rules.isOrdered(heir.queue)) return { spec: heir, warning: escaping };
   const withPlace = { ...heir, keyOrigin: "submitter" } as const;
   return { spec: withPlace, warning: whyHeldUp(withPlace, creator) };
