@@ -37,6 +37,7 @@ import { draftsOfSubmissions } from "./submitting/submission_drafts.ts";
 import type { WaitReport } from "./attempt/waits.ts";
 import { NO_WAITS } from "./waits/state.ts";
 import { whyNoRoomFor, withSignalsReturned } from "./waits/signals.ts";
+import { holdForSignal } from "./waits/passed_over.ts";
 import { backoffErrorOf } from "./waits/step_backoff.ts";
 import type { IsOrdered } from "../order/turns.ts";
 import { suspend, toRerun, whyNoSuspension } from "./waits/waiting.ts";
@@ -604,9 +605,11 @@ function suspended(ending: Ending, report: WaitReport, steps: number | undefined
   const { patch, carries } = suspend(job, report, { id: ending.id, nowMs: ending.nowMs, steps });
   const past = recorded(ending, "interrupted", WAITING);
   const error = backoffErrorOf(patch.waits!);
+  const mayHold = patch.state === "scheduled" && error === null && !ending.terms.failsOnMismatch;
+  const hold = mayHold && holdForSignal(patch.waits!, ending);
   const step = transitionTo(
     job,
-    { ...OVER, ...past, ...laneAfter(ending), ...patch, lost: 0, error },
+    { ...OVER, ...past, ...laneAfter(ending), ...patch, lost: 0, error, ...hold },
     ending,
   );
   return carries === undefined ? step : { ...step, carries };

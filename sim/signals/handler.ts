@@ -27,7 +27,10 @@ export function defineReceiver(options: HandlerOptions): JobDefinition<never> {
           if (fails(program.failShare)) throw new Error("the step fails as planned");
         });
       for (let turn = 1; turn <= program.signalsMax; turn++) {
-        const signal = await nextSignal(ctx, program, (ms) => work(`idle ${turn}`, ms));
+        const signal = await nextSignal(ctx, program, {
+          options: program.hasKeys ? { key: turn, keylessSignals: true } : {},
+          idle: (ms) => work(`idle ${turn}`, ms),
+        });
         if (typeof signal !== "string") break;
         onSignal(signal, { job: ctx.jobId, wait: `${ctx.idempotencyKey} ${turn}` });
         if (program.stepMs > 0) await work(`handle ${turn}`, program.stepMs);
@@ -44,8 +47,14 @@ export function defineReceiver(options: HandlerOptions): JobDefinition<never> {
 function nextSignal(
   ctx: HandlerContext,
   { idleBy, idleMs }: Program,
-  idle: (ms: number) => Promise<unknown>,
+  { options, idle }: {
+    readonly options: { readonly key?: number; readonly keylessSignals?: boolean };
+    readonly idle: (ms: number) => Promise<unknown>;
+  },
 ): Promise<unknown> {
-  if (idleBy === "timeout") return ctx.waitFor("add", { timeout: idleMs });
-  return Promise.race([ctx.waitFor("add"), idleBy === "sleep" ? ctx.sleep(idleMs) : idle(idleMs)]);
+  if (idleBy === "timeout") return ctx.waitFor("add", { ...options, timeout: idleMs });
+  return Promise.race([
+    ctx.waitFor("add", options),
+    idleBy === "sleep" ? ctx.sleep(idleMs) : idle(idleMs),
+  ]);
 }

@@ -10,6 +10,8 @@ export interface Program {
   /** What ends a wait without a signal after `idleMs`: its time-out, or a sleep or step that it races. */
   readonly idleBy: "timeout" | "sleep" | "step";
   readonly idleMs: number;
+  /** Its waits have keys, and `keylessSignals`. */
+  readonly hasKeys: boolean;
   /** It ends after so many signals, idle or not; with 0 it reads none. */
   readonly signalsMax: number;
   /** It then first continues as new, so many times. */
@@ -104,6 +106,7 @@ function drawKey(key: string, random: Random): PlannedKey {
       lastStepMs: random.pick([0, 50, 500]),
       leavesWait: random.chance(0.3),
       failShare: random.pick([0, 0, 0.15]),
+      hasKeys: random.chance(0.3),
     },
     options: {
       retry: { attempts: random.pick([1, 3]), backoff: "fixed", base: "100ms" },

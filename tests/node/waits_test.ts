@@ -93,10 +93,18 @@ nodeSuite("jobs that wait", { handlers: ["workflow"], config: { node: { slots: 1
       `export default [
         { name: "parent", run: (ctx, n) => ctx.call("echo", n) },
         { name: "sneaky", run: (ctx) => ctx.call("http", { url: "http://localhost/" }) },
+        { name: "keyless", run: (ctx) => ctx.waitFor("go", { key: 1, keylessSignals: true }) },
         { name: "sneaky-each", run: (ctx) => ctx.callEach("command", [{ argv: ["true"] }]) },
       ];`,
     );
     await runWorkflow(context, "workflow", () => context.restart("SIGKILL"));
+  },
+
+  "a sandboxed wait with keylessSignals takes a signal without a key": async ({ node, client }) => {
+    const job = await createClient({ url: node().url }).submit("keyless", null);
+    await client.reach(job.id, "scheduled");
+    await job.signal("go", 7);
+    assert.equal(await job.result(), 7);
   },
 
   "the client warns of a signal that lacks the key of its wait": async ({ node, client }) => {

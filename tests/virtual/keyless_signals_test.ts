@@ -71,7 +71,7 @@ Deno.test("the hold of a loop without keys, and the warning of one with keys, na
   assert.equal((await keyed.job.get()).state, "scheduled");
 });
 
-for (const by of ["its next signal", "being run"]) {
+for (const by of ["its next signal", "being run", "itself"]) {
   Deno.test(`a suspended job whose code gets the option goes on by ${by}, and loses nothing`, async () => {
     let options = {};
     const { job, result, signal, pass, orrery } = await start(
@@ -81,16 +81,51 @@ for (const by of ["its next signal", "being run"]) {
     assert.match(await orrery("run j"), /can't be run now/);
     await signal(1);
     await signal(2);
+    await pass("20m");
     options = ANY;
-    if (by === "being run") {
-      await orrery("run j");
-      await pass("1s");
-      assert.deepEqual((await job.get()).checkpoint, [1, 2]);
+    if (by !== "its next signal") {
+      if (by === "being run") await orrery("run j");
+      await pass(by === "itself" ? "5m" : "1s");
+      const { checkpoint, heldSince, error } = await job.get();
+      assert.deepEqual([checkpoint, heldSince, error], [[1, 2], null, null]);
     }
     await signal(3);
     assert.deepEqual([await result(), (await job.get()).attempt], [[1, 2, 3], 1]);
   });
 }
+
+Deno.test("a job whose wait passes over a signal without a key is held, also if that came early", async () => {
+  for (const isEarly of [false, true]) {
+    const { job, signal, pass, orrery } = await start(loop(2, (key) => ({ key })));
+    if (!isEarly) await pass("1m");
+    await signal(1);
+    await pass("2s");
+    const { heldSince, error } = await job.get();
+    assert.match(error!.message, /no wait takes the signal "ok" without a key.*keylessSignals/);
+    assert.match(await orrery("failures"), /held/i);
+    await pass("20m");
+    assert.deepEqual([(await job.get()).heldSince, heldSince === null], [heldSince, false]);
+  }
+});
+
+Deno.test("that hold delays no wait, and ends when the change is accepted or the signal dropped", async () => {
+  for (const way of ["retry j --accept-change", "drop-signals j ok"]) {
+    const { job, signal, pass, orrery } = await start(
+      loop(3, (key) => ({ key, timeout: key === 1 ? "613s" : "1d" })),
+    );
+    await signal(1);
+    await pass("10m");
+    await signal(2, "0");
+    assert.deepEqual((await job.get()).checkpoint, [2]);
+    await pass("613s");
+    const { checkpoint, heldSince } = await job.get();
+    assert.deepEqual([checkpoint, heldSince === null], [[2, null], false]);
+    assert.match(await orrery(way), /^0/);
+    await pass("5m");
+    const after = await job.get();
+    assert.deepEqual([after.state, after.heldSince, after.error], ["scheduled", null, null]);
+  }
+});
 
 Deno.test("the wait takes the oldest signal of either kind, none of another key, and times out", async () => {
   const { result, signal } = await start(async (ctx) => {

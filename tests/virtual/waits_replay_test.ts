@@ -35,7 +35,11 @@ async function race(ctx: HandlerContext, { seed, seen, pass }: {
       if (kind < 3) return ctx.step(label, work).catch(({ message }) => `${message} failed`);
       if (kind === 3) return ctx.sleep(delay * 20).then(() => label);
       if (kind === 4) return ctx.call("echo", label, { delay: delay * 10 });
-      return ctx.waitFor("go", { timeout: delay * 30 }).then((body) => `${label} signal ${body}`);
+      const options = {
+        timeout: delay * 30,
+        ...(random(2) && { key: label, keylessSignals: true }),
+      };
+      return ctx.waitFor("go", options).then((body) => `${label} signal ${body}`);
     };
     for (let round = 0; round < ROUNDS; round++) {
       const runners = Array.from(

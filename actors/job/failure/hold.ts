@@ -5,7 +5,7 @@
  * steps for good. A hold lasts from the first mismatch until an attempt ends in another way.
  *
  * Invariant: job.J26. A mismatch uses no attempt, and changes none of the job's steps, waits, signals and children.
- * Not here: accepting a change (commands/retry_held.ts).
+ * Not here: accepting a change (commands/retry_held.ts), holding a suspended job (waits/passed_over.ts).
  * @module
  */
 import { type ErrorReport, REPLAY_MISMATCH } from "../attempt/error.ts";
@@ -57,7 +57,7 @@ export function changeOf({ error }: JobState): string | undefined {
 
 /** What a mismatch changes in a job. It waits about as long as it has been held, so the delays double. */
 export function holdOf(
-  { waits = NO_WAITS }: JobState,
+  { waits = NO_WAITS }: Pick<JobState, "waits">,
   { nowMs, chance }: { readonly nowMs: number; readonly chance: number },
 ): Pick<JobState, "state" | "runAtMs" | "waits"> {
   const sinceMs = waits.heldSinceMs ?? nowMs;

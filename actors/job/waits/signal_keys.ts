@@ -4,7 +4,8 @@
  * Invariants: waits.SK1. A strict signal goes only to a wait with the same key, or both have none. That also holds when
  * it returns to the mailbox, in a rerun or when its job continues as new. waits.SK2. A wait with `keylessSignals` also
  * takes signals without a key. Only the handler's present code knows whether it has that option, so a suspended job is
- * replayed when such a signal comes and its wait with a key doesn't take it.
+ * replayed when such a signal comes and its wait with a key doesn't take it. waits.SK3. While that lasts, the job
+ * is held (passed_over.ts).
  * @module
  */
 import { keyOf, withoutKey } from "../attempt/keys.ts";
