@@ -346,7 +346,8 @@ class Jobs implements JobService {
     const after = {
       ...before,
       payload: payload ?? before.payload,
-      checkpoint: checkpoint ?? before.checkpoint,
+      // What a running job stores of its progress is accepted, so that it can finish.
+      checkpoint: (job.state === "running" ? undefined : checkpoint) ?? before.checkpoint,
       queue: queue ?? before.queue,
     };
     await reserveChange(quotas, { before, after });

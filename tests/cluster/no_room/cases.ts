@@ -153,8 +153,9 @@ export const CASES: readonly Case[] = [
   ...["log", "status", "checkpoint"].flatMap((field) => {
     const body = { [field]: field === "log" ? ["a line"] : "a value" };
     const line = "POST /job/{id}/amend";
+    const ofEndedJob = field === "checkpoint" ? refused : uncounted;
     return [
-      uncounted(`${line} with a ${field}`, onJob("completed", line, body)),
+      ofEndedJob(`${line} with a ${field}`, onJob("completed", line, body)),
       finishes(`${line} with a ${field}, while it runs`, onJob("running", line, body)),
     ];
   }),
