@@ -20,6 +20,18 @@ interface Round {
   readonly fault: () => Promise<number>;
 }
 
+interface Submission {
+  readonly beganMs: number;
+  readonly acceptedMs: number;
+  readonly wasRefused: boolean;
+}
+
+/** When a producer had its first new job accepted after `sinceMs`, and was refused no more. */
+function recoveredMs(submissions: readonly Submission[], sinceMs: number): number {
+  const first = submissions.find(({ beganMs }) => beganMs >= sinceMs) ?? submissions.at(-1)!;
+  return submissions.findLast((one) => one === first || one.wasRefused)!.acceptedMs;
+}
+
 /** Submits jobs throughout the fault, each until it is accepted, and checks them. Returns how long that failed, ms. */
 async function underLoad({ redis, fault }: Round, title: string): Promise<number> {
   const store = redis instanceof RedisCluster ? { groups: redis.primaries.length } : {};
@@ -29,9 +41,8 @@ async function underLoad({ redis, fault }: Round, title: string): Promise<number
   });
   await rig.untilBalanced();
   const ids: string[] = [];
-  let troubledUntilMs = 0;
   let isOver = false;
-  const submit = async (id: string) => {
+  const submit = async (id: string): Promise<Submission> => {
     const beganMs = performance.now();
     let tries = 0;
     await eventually(async () => {
@@ -40,10 +51,12 @@ async function underLoad({ redis, fault }: Round, title: string): Promise<number
       return [202, 409].includes(status) || undefined;
     }, { what: `the acceptance of ${id}` });
     ids.push(id);
-    if (tries > 1 || performance.now() - beganMs > 1_000) troubledUntilMs = performance.now();
+    return { beganMs, acceptedMs: performance.now(), wasRefused: tries > 1 };
   };
   const load = Promise.all(Array.from("pqrstuvw", async (producer) => {
-    for (let at = 0; !isOver; await pause(100)) await submit(`${producer}-${at++}`);
+    const made: Submission[] = [];
+    for (; !isOver; await pause(100)) made.push(await submit(`${producer}-${made.length}`));
+    return made;
   }));
   const untilMore = (before = ids.length) =>
     eventually(() => ids.length >= before + 100 || undefined, { what: "a steady load" });
@@ -53,10 +66,12 @@ async function underLoad({ redis, fault }: Round, title: string): Promise<number
     await untilMore();
     return sinceMs;
   };
-  const [sinceMs] = await Promise.all([run().finally(() => isOver = true), load]);
+  const [sinceMs, producers] = await Promise.all([run().finally(() => isOver = true), load]);
   const stored = new Set((await rig.anyone.list()).map(({ id }) => id));
   const lost = ids.filter((id) => !stored.has(id));
-  const recoveryMs = Math.round(Math.max(0, troubledUntilMs - sinceMs));
+  const recoveryMs = Math.round(
+    Math.max(...producers.map((one) => recoveredMs(one, sinceMs))) - sinceMs,
+  );
   console.log(`${title}: lost ${lost.length} of ${ids.length}, recovered after ${recoveryMs} ms`);
   assert.deepEqual(lost, []);
   await rig.anyone.complete([await rig.anyone.submit({ name: "ledger" })]);
