@@ -24,7 +24,10 @@ Deno.test("a setting that the store would ignore is refused, naming the stores t
 });
 
 Deno.test("MongoDB on another machine gets a plain password only if the URL says whether with TLS", () => {
-  const problemsOf = (url: string) => [...settingProblems({ url })].map(({ message }) => message);
+  const problemsOf = (url: string) =>
+    [...settingProblems({ url, durability: "local", groups: 3 })].filter(({ setting }) =>
+      setting === "tls"
+    ).map(({ message }) => message);
   const plain = "mongodb://me:secret@localhost,db:27017/jobs?authMechanism=PLAIN";
   assert.match(problemsOf(plain).join(), /tls=true.*tls=false/);
   for (

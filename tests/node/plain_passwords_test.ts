@@ -59,7 +59,8 @@ for (
   const [who, connect] of Object.entries({
     "the store": (url: string) =>
       new Server(url, {}, () => {}).connect(new AbortController().signal),
-    "the import from pg-boss": (url: string) => pgBossEntries(new URL(url), {}).next(),
+    "the import from pg-boss": (url: string) =>
+      pgBossEntries(new URL(url), { nowMs: 0, idPrefix: "" }).next(),
   })
 ) {
   Deno.test(`${who} gives PostgreSQL on another machine a plain password only with an sslmode`, async () => {

@@ -9,7 +9,7 @@
  */
 import { withCertificateAdvice } from "../../../runtime/certificate_advice.ts";
 import { serverCheck } from "../../../runtime/server_check_driver.ts";
-import { PLAIN_PASSWORD, refusePlainPassword } from "../../../runtime/plain_password.ts";
+import { PLAIN_PASSWORD, refusePlainPassword } from "../../../runtime/plain_password_driver.ts";
 import { type Postgres, postgresClient } from "../deps.ts";
 import { type Entry, SourceUnreachable, type StoreOptions } from "../entry.ts";
 import { ranked } from "../fields.ts";

@@ -2,7 +2,7 @@
  * MongoDB as a kind of store. Its URLs are MongoDB's connection strings.
  * @module
  */
-import { isLoopback } from "../../http/addresses.ts";
+import { isLoopback } from "../../transport/address.ts";
 import type { StoreKind } from "../kind.ts";
 
 /** A replica set, for one node or a cluster. */
@@ -37,5 +37,5 @@ export const MONGODB: StoreKind = {
 function sendsPlainPassword(url: string): boolean {
   const hosts = /^mongodb:\/\/(?:[^/?]*@)?([^/?]*)/.exec(url)?.[1]?.split(",") ?? [];
   return /[?&]authMechanism=PLAIN(&|$)/i.test(url) && !/[?&](tls|ssl)=/i.test(url) &&
-    hosts.some((host) => !isLoopback(host.replace(/:\d+$/, "")));
+    hosts.some((host) => !isLoopback(host.replace(/:\d+$/, "").replaceAll(/[[\]]/g, "")));
 }

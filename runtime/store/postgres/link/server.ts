@@ -5,7 +5,7 @@
 import type { ConnectionOptions, TLSSocket } from "node:tls";
 import { certificateAdvice } from "../../../certificate_advice.ts";
 import { encodingProblem } from "../../../certificate_encoding.ts";
-import { PLAIN_PASSWORD, refusePlainPassword } from "../../../plain_password.ts";
+import { PLAIN_PASSWORD, refusePlainPassword } from "../../../plain_password_driver.ts";
 import { Fault, type FaultCode } from "../../../fault.ts";
 import type { CredentialFiles } from "../../kind.ts";
 import { Client, type PgClient } from "../deps.ts";
