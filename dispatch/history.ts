@@ -129,6 +129,8 @@ export function readHistory(
     ...(summary.notBegun && { notBegun: summary.notBegun }),
     ...(summary.cursors && { cursors: summary.cursors }),
     ...(summary.accepted && { accepted: summary.accepted }),
+    ...(summary.isLoose && { isLoose: summary.isLoose }),
+    ...(summary.lost && { lost: summary.lost }),
   };
   return { steps, waits };
 }

@@ -86,6 +86,8 @@ export const workAnswerSchema = z.object({
       notBegun: z.array(z.string()).optional(),
       cursors: z.array(z.object({ name: z.string(), turn: z.int(), value: jsonText })).optional(),
       accepted: z.array(z.string()).optional(),
+      isLoose: z.literal(true).optional(),
+      lost: z.array(z.string()).optional(),
       signals: z.int(),
     }).optional(),
     parents: jsonText.optional(),

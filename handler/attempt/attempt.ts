@@ -448,6 +448,7 @@ export class Attempt implements StepHost, CheckpointHost {
 
   /** The handler has returned `value`. */
   returned(value: unknown, encode: Encode): AttemptOutcome | Promise<AttemptOutcome> {
+    this.#waits?.returned({ continues: this.continues });
     const fits = this.#guardEnd({ kind: "end" });
     if (fits !== undefined) return fits.then(() => this.returned(value, encode));
     const { steps } = this;

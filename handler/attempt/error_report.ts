@@ -12,6 +12,7 @@ import {
   type ErrorReport,
 } from "../../actors/job/attempt/error.ts";
 import { redact } from "../../runtime/telemetry/redact.ts";
+import { unwatched } from "./class_watch.ts";
 import { withNumbers, withNumbersAsText } from "./error_numbers.ts";
 import { PLUMBING, publicFieldsOf } from "./plain_value.ts";
 import { JSON, Object } from "./primordials.ts";
@@ -58,6 +59,10 @@ interface Budget {
 
 /** The report of `thrown`. Values that are not errors are called `NonError`. */
 export function reportOf(thrown: unknown): ErrorReport {
+  return unwatched(() => wholeReportOf(thrown));
+}
+
+function wholeReportOf(thrown: unknown): ErrorReport {
   const report = textsOf(thrown, { charsMax: ERROR_CHARS_MAX, other: "the handler threw " });
   const room = { chars: NESTED_CHARS_MAX, errors: NESTED_MAX, seen: new Set([thrown]) };
   try {

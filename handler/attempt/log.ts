@@ -10,6 +10,7 @@
  */
 import { redact } from "../../runtime/telemetry/redact.ts";
 import { LOG_LINE_CHARS_MAX } from "../../actors/job/attempt/attempt.ts";
+import { unwatched } from "./class_watch.ts";
 import { cut, stackText } from "./error_report.ts";
 import { encodeForLog } from "./json.ts";
 
@@ -43,7 +44,7 @@ export function boundedLog(
       missed = 0;
     }
     left--;
-    write(logLine(parts));
+    write(unwatched(() => logLine(parts)));
   };
 }
 

@@ -7,6 +7,7 @@
  * @module
  */
 import type { ErrorClass, HandlerRetry, RetryWithClasses } from "../define.ts";
+import { unwatched } from "./class_watch.ts";
 import { classesByCopy } from "./error_classes.ts";
 
 const MARKS = { on: "(classes in on)", notOn: "(classes in notOn)" } as const;
@@ -30,7 +31,7 @@ export function marksOf(thrown: unknown, retry: RetryWithClasses | undefined): r
   try {
     return LISTS.filter((list) =>
       retry?.[list]?.some((one) =>
-        isClass(one) && (names?.includes(one.name) || thrown instanceof one)
+        isClass(one) && (names?.includes(one.name) || unwatched(() => thrown instanceof one))
       )
     )
       .map((list) => MARKS[list]);

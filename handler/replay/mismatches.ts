@@ -3,6 +3,8 @@
  * @module
  */
 import { REPLAY_MISMATCH } from "../../actors/job/attempt/error.ts";
+import { waitId } from "../../actors/job/attempt/waits.ts";
+import { withoutKey } from "../../actors/job/attempt/keys.ts";
 import { Error, JSON } from "../attempt/primordials.ts";
 import { changeOf, type Use } from "./entries.ts";
 
@@ -131,6 +133,40 @@ export function unseenRace(use: Use): ReplayMismatchError {
     } was left with a promise library such as Bluebird, whose races can't be seen, ` +
       "so a waitFor that has lost takes the next signal: use the native Promise.race, or the " +
       "`timeout` of waitFor",
+  );
+}
+
+/** For the copy of an error that `instanceof` has matched on 0.10.0, unless the handler was strict. */
+export function testedClass(step: string): ReplayMismatchError {
+  const name = withoutKey(step);
+  return new ReplayMismatchError(
+    `the handler has tested the class of the stored error of ${titleOf({ kind: "step", name })}, ` +
+      "as `instanceof` does. A replay throws a copy that is only an `Error`, so it may take " +
+      "another way than this job did before the upgrade. Test `error.name` instead. If the code " +
+      `only tests for \`Error\`, or hands the error to a logger, accept the change. See ${PAGE}`,
+    `class:${name}`,
+  );
+}
+
+/** Its change is that of one wait, because each may have taken a signal. */
+export function takenByLoser(wait: Use, signal: string): ReplayMismatchError {
+  return new ReplayMismatchError(
+    `${
+      titleOf({ kind: "signal", name: signal })
+    } went to an earlier waitFor, and the handler did ` +
+      "nothing with it. If that wait has lost a race, no later one gets the signal, as it may have " +
+      "before the upgrade: send the signal again, and accept the change. If the handler uses the " +
+      `signal, only accept the change. See ${PAGE}`,
+    `taken:${waitId(wait)}`,
+  );
+}
+
+export function revivedWait(wait: Use): ReplayMismatchError {
+  return new ReplayMismatchError(
+    `${MISFIT} ${titleOf(wait)} had lost a race, but the replay can't see that race, so the wait ` +
+      "would go on. Pass it and the winner directly to the race, or finish the job on a worker of " +
+      `0.10.0. If the wait may go on, accept the change. See ${PAGE}`,
+    `lost:${withoutKey(wait.name)}`,
   );
 }
 

@@ -3,10 +3,14 @@
  *
  * The copy has the error's plain fields, and the names of its classes. Of its other fields it has only the names,
  * so that reading one can be warned of.
+ *
+ * Up to 0.10.0, `instanceof` matched a copy by those names, unless the handler was strict. Such versions stored the
+ * names without the last one, `Error`.
  * @module
  */
 import type { ErrorReport } from "../../actors/job/attempt/error.ts";
 import { redact } from "../../runtime/telemetry/redact.ts";
+import { watchClass } from "../attempt/class_watch.ts";
 import { classesByCopy, classesOf } from "../attempt/error_classes.ts";
 import { withNumbers, withNumbersAsText } from "../attempt/error_numbers.ts";
 import { DETAILS_MAX, read, reportOf } from "../attempt/error_report.ts";
@@ -19,6 +23,7 @@ import { errorOf } from "../waits/errors.ts";
 
 const TEXT_CHARS_MAX = 200;
 const CLASSES_MAX = 10;
+const LAST_CLASS = " Error";
 const NOT_COPIED = ["name", "message", "stack", "code", "retryable"];
 
 /** A field whose name is safe to store, and fits into a list with spaces. */
@@ -30,6 +35,10 @@ export interface CopyOptions {
   readonly step: string;
   readonly retryable: boolean;
   readonly warn: Warn;
+  /** As in `StoredWaits`. */
+  readonly isLoose: boolean;
+  /** The handler tests the copy's class, and may rely on the answer of 0.10.0. */
+  readonly onClassTested: () => void;
 }
 
 /** `retry`: the handler's rules. */
@@ -41,7 +50,8 @@ export function storedReportOf(thrown: unknown, retry: RetryWithClasses | undefi
       ? report
       : withDetails(report, { retryMarks, ...report.details });
   }
-  const classes = classesOf(thrown).slice(0, CLASSES_MAX).join(" ");
+  const own = classesOf(thrown).slice(0, CLASSES_MAX).join(" ");
+  const classes = own === "" || own === "DOMException" ? own : own + LAST_CLASS;
   const fields = Object.keys(thrown)
     .filter((name) => !NOT_COPIED.includes(name) && !PLUMBING.has(name))
     .map((name) => [name, read(thrown, name)] as const)
@@ -67,7 +77,7 @@ function withDetails(report: ErrorReport, all: object): ErrorReport {
 
 export function copyOf(
   report: ErrorReport,
-  { step, retryable, warn }: CopyOptions,
+  { step, retryable, warn, isLoose, onClassTested }: CopyOptions,
 ): Error {
   const { classes, retryMarks, hasResponse, omittedFields, ...details } = report.details ?? {};
   const copy = Object.assign(errorOf({ ...report, details }), !retryable && { retryable });
@@ -88,7 +98,9 @@ export function copyOf(
       DOMException.prototype,
     );
   } else if (typeof classes === "string") {
-    classesByCopy.set(copy, classes.split(" "));
+    const isOld = !classes.endsWith(LAST_CLASS);
+    classesByCopy.set(copy, classes.split(" ").slice(0, isOld ? undefined : -1));
+    if (isOld || isLoose) watchClass(copy, onClassTested, errorOf({ ...report, details }));
   }
   return copy;
 }

@@ -33,6 +33,7 @@ import {
   keyInStep,
   repeatedKey,
   ReplayMismatchError,
+  testedClass,
 } from "../replay/mismatches.ts";
 import { DeliveryQueue } from "../waits/delivery_queue.ts";
 import { Listeners, never, Watched } from "../waits/watched.ts";
@@ -393,12 +394,23 @@ export class Steps {
       step: uses.name,
       retryable: kept.retryable === true,
       warn: this.#parts.host.warn,
+      isLoose: this.#parts.waits?.isLoose === true,
+      onClassTested: () => this.#doubtClass(uses.name),
     });
     this.#parts.host.guard.thrownAgain(kept.position);
     const use = [uses.name, turn, kept.tries] as const;
     const isSpent = retry !== undefined;
     this.errors.add({ use, error, listeners, item, stored: "replayed", isSpent });
     throw error;
+  }
+
+  /** Holds the job. The function of a step doesn't go on with the answer. */
+  #doubtClass(step: string): void {
+    const { host } = this.#parts;
+    const mismatch = testedClass(step);
+    if (this.unwinding.hasEnded || this.deliveries.isOver || host.guard.accepts(mismatch)) return;
+    host.hold(mismatch);
+    if (this.scope !== undefined) throw mismatch;
   }
 
   /** Runs the tries that follow `kept`. */

@@ -60,6 +60,8 @@ export class DeliveryQueue implements Watcher {
   isInStep: (() => boolean) | undefined;
   /** Called before each delivery, likewise. */
   onTurn: (() => void) | undefined;
+  /** Called before the first result that is new since the job's suspension, likewise. */
+  onResume: (() => void) | undefined;
   /** Called with the position of each result that the handler gets. */
   onGiven: ((position: number) => void) | undefined;
   /** Called with the name of each further step or wait; set when the job is suspended. */
@@ -262,7 +264,10 @@ export class DeliveryQueue implements Watcher {
     if (position <= this.#storedLength - 1) {
       this.#reachedStored = Math.max(this.#reachedStored, position);
     }
-    if (position >= (this.#resumeAt ?? 0) - 0.5) this.#resumeAt = undefined;
+    if (position >= (this.#resumeAt ?? Infinity) - 0.5) {
+      this.#resumeAt = undefined;
+      this.onResume?.();
+    }
     this.given++;
     this.noteReceived(next);
     this.onGiven?.(position);

@@ -59,6 +59,11 @@ export class WaitFunctions {
     this.#emptyBelow = stored?.emptyBelow;
   }
 
+  /** See {@link Waits.returned}. */
+  returned(end: { readonly continues: boolean }): void {
+    this.#waits.returned(end);
+  }
+
   /** See {@link Waits.finish}. */
   finish(): Promise<void> {
     return this.#waits.finish();

@@ -37,8 +37,8 @@ import type { Backoff } from "../steps/parts.ts";
 import type { Steps } from "../steps/steps.ts";
 import { type SignalWait, TakenSignals } from "./taken_signals.ts";
 import { CallTurns } from "./call_turns.ts";
-import { StraySignals } from "./stray_signals.ts";
-import { keylessMarkOf, keyOf, withoutKey } from "../../actors/job/attempt/keys.ts";
+import { LostRaces, type Racer } from "./lost_races.ts";
+import { keylessMarkOf, withoutKey } from "../../actors/job/attempt/keys.ts";
 import type { DeliveryQueue } from "./delivery_queue.ts";
 import { Listeners, never, Watched } from "./watched.ts";
 
@@ -109,7 +109,7 @@ export class Waits {
   readonly #turns = new Map<string, number>();
   readonly #stored: StoredWaits | undefined;
   #callTurns: CallTurns | undefined;
-  #strays: StraySignals | undefined;
+  #races: LostRaces | undefined;
   #known: number;
   #signals: number;
   /** The last report that the node had no news for. */
@@ -130,7 +130,8 @@ export class Waits {
     this.#signals = stored?.signals ?? 0;
     parts.deliveries.onQuiet = () => this.#decide();
     parts.deliveries.isInStep = () => parts.steps.current !== undefined;
-    parts.deliveries.onTurn = () => this.#finished ?? this.#strays?.reacted();
+    parts.deliveries.onTurn = () => this.#finished ?? this.#races?.reacted();
+    parts.deliveries.onResume = () => this.#races?.resumes();
   }
 
   use<Value>(call: WaitCall<Value>): Promise<Value> {
@@ -157,6 +158,9 @@ export class Waits {
       storedCheck !== undefined && storedCheck === call.formerCheck?.();
     const ended = backoff === undefined ? this.#announce(key, listeners) : undefined;
     if (kind === "signal") this.#lookForUnseenRace(key, check!);
+    const racer = kind === "signal" || kind === "sleep" && this.#stored?.lost !== undefined
+      ? this.#beginRacer({ key, signal: check, takesKeyless, hasEnded: !!stored, listeners })
+      : undefined;
     if (deliveries.isClosed) return never();
     if (!fits) { // (handler.WT1)
       hold(otherTerms(key));
@@ -165,18 +169,12 @@ export class Waits {
     const signalWait = kind === "signal"
       ? (deliveries.signals ??= new TakenSignals()).begin({ signal: check!, listeners })
       : undefined;
-    const receiver = signalWait
-      ? (this.#strays ??= new StraySignals(deliveries, this.#parts.log))
-        .begin({ signal: check!, hasKey: keyOf(name) !== undefined && !takesKeyless, listeners })
-      : undefined;
     let settle: PendingWait["settle"] = () => {};
     const value = new Promise<WaitOutcome>((resolve) => {
       settle = (outcome) =>
         this.#deliver(outcome, signalWait, () => {
           ended?.();
-          if (receiver) {
-            this.#strays!.deliver(receiver, { hasSignal: outcome.result !== undefined });
-          }
+          if (racer) this.#races!.deliver(racer, outcome);
           resolve(outcome);
         });
     }).then(call.valueOf);
@@ -235,6 +233,13 @@ export class Waits {
     return steps.errors.waitBegins(key, listeners);
   }
 
+  #beginRacer(racer: Racer): Racer {
+    const { deliveries, log, guard, hold } = this.#parts;
+    const doubt = (mismatch: ReplayMismatchError) => guard.accepts(mismatch) || hold(mismatch);
+    (this.#races ??= new LostRaces(this.#stored, { deliveries, log, doubt })).begin(racer);
+    return racer;
+  }
+
   #lookForUnseenRace(key: WaitKey, signal: string): void {
     const { deliveries, hold } = this.#parts;
     if (deliveries.signals?.mayHaveLostUnseen(signal)) hold(unseenRace({ ...key, name: signal }));
@@ -272,6 +277,11 @@ export class Waits {
     } catch (error) {
       this.#parts.fail(failureOf(error));
     }
+  }
+
+  /** See {@link LostRaces.returned}. */
+  returned(end: { readonly continues: boolean }): void {
+    this.#races?.returned(end);
   }
 
   /** The handler has returned. Resolves when the detached children that it didn't await are created. */
@@ -319,6 +329,7 @@ export class Waits {
   #decide(): void {
     const { deliveries, steps } = this.#parts;
     if (deliveries.reporting !== undefined || this.#isGuarded && !deliveries.isClosed) return;
+    if (deliveries.isReplaying) this.#races?.resumes();
     const waits = [...this.#pending.values()];
     const unsent = waits.flatMap(({ unsent }) => unsent ?? []);
     const fate = this.#fate();

@@ -6,7 +6,7 @@
  */
 import assert from "node:assert/strict";
 import { ask } from "../scenarios/mixed_traffic.ts";
-import { LEFT_KINDS } from "../upgrades/left/kinds.ts";
+import { RECORDED_KINDS } from "../upgrades/left/kinds.ts";
 import { LeftJobs } from "../upgrades/left/left_jobs.ts";
 import { type Client, untilAvailable } from "../support/client.ts";
 import { waitsFor, workOf } from "./since_0_4.ts";
@@ -45,7 +45,7 @@ async function addToBasket(client: Client, body: string): Promise<string> {
 }
 
 async function fill(client: Client): Promise<void> {
-  await new LeftJobs(client).leave();
+  await new LeftJobs(client, { kinds: RECORDED_KINDS }).leave();
   await waitsFor(client, await addToBasket(client, "tea"), "pay");
   await addToBasket(client, "jam");
   await client.submit({ id: "in-time", name: "echo", delay: "3000d", sla: { cancelAfter: LONG } });
@@ -78,7 +78,7 @@ async function assertSkippedItemsRun(opened: Opened): Promise<void> {
 
 async function assertGoesOn(opened: Opened): Promise<void> {
   const { client, workspace } = opened;
-  await new LeftJobs(client).assertGoOn(workspace);
+  await new LeftJobs(client, { kinds: RECORDED_KINDS }).assertGoOn(workspace);
   await assertSignalsGoOn(opened);
   await assertSkippedItemsRun(opened);
   // This ends its incident, which may be that of the last alert.
@@ -98,7 +98,12 @@ export const SINCE_0_10: Addition = {
     ),
   },
   read: [
-    ...[...Object.keys(LEFT_KINDS).map((kind) => `left.${kind}`), "in-time", "too-late", "weighing"]
+    ...[
+      ...Object.keys(RECORDED_KINDS).map((kind) => `left.${kind}`),
+      "in-time",
+      "too-late",
+      "weighing",
+    ]
       .flatMap((id) => [`/job/${id}`, `/job/${id}/timeline`]),
     ...["/jobs?name=basket", "/queue/heavy"],
   ],

@@ -240,3 +240,19 @@ Deno.test("neither a replay nor a retry sets a status back", async () => {
   const other = await node.client.submit("tenant", null, { concurrencyKey: "acme" });
   assert.deepEqual((await other.ended()).status, { tenant: "acme" });
 });
+
+Deno.test("a new job may test a stored error for Error, and take one signal in several branches", async () => {
+  const { job, node } = await start({
+    main: async (ctx) => {
+      const text = await ctx.step("pay", () => Promise.reject(new RangeError("no")))
+        .catch((error) => error instanceof Error && error.message);
+      const first = (async () => await ctx.waitFor("vote"))();
+      await ctx.sleep("1s");
+      await ctx.sleep("1m");
+      return [text, ...await Promise.all([first, ctx.waitFor("vote")])];
+    },
+  });
+  await node.pass("10s");
+  for (const vote of [1, 2]) await job.signal("vote", vote);
+  assert.deepEqual(await job.result(), ["no", 1, 2]);
+});

@@ -36,6 +36,7 @@ Deno.test("an attempt after a rerun has the history before the step, numbered an
     ended: [{ id: "signal:1:order", result: '"order"', position: 0, signalKey: "" }],
     open: [],
     signals: 1,
+    isLoose: true,
   });
   assert.deepEqual(
     next.stepKeys,

@@ -1,5 +1,6 @@
 /** Jobs that a handler of version 0.10.0 without `strict` has begun. Their reports are those that it sends. */
 import assert from "node:assert/strict";
+import { inspect } from "node:util";
 import type { HandlerContext } from "../../mod.ts";
 import { makeWorld } from "../../node/test_node/test_node.ts";
 import { TimeKeeper } from "../../node/test_node/time_keeper.ts";
@@ -82,6 +83,7 @@ async function upgraded(history: readonly (readonly Json[] | string)[], run: Run
   return {
     job,
     code,
+    after,
     /** Checks that the job is held, with this change. */
     async held(message: RegExp, change?: string) {
       const { state, error } = await after("5m");
@@ -248,25 +250,161 @@ Deno.test("steps without keys after a checkpoint finish once the handler ignores
   }
 });
 
+class Declined extends Error {
+  override name = "Declined";
+}
+const DECLINED = step("pay", 1, null, {
+  error: { name: "Declined", message: "no", details: { classes: "Declined" } },
+  retryable: true,
+  position: 0,
+});
+const pay = (ctx: HandlerContext) => ctx.step("pay", () => Promise.reject(new Declined("no")));
+
 Deno.test("a catch with instanceof holds its job, which finishes when it tests the name", async () => {
-  class Declined extends Error {}
-  const error = { name: "Declined", message: "no", details: { classes: "Declined" } };
   const order = (isDeclined: (error: Error) => boolean): Run => async (ctx) => {
-    await ctx.step("pay", () => assert.fail("it runs again")).catch((error) =>
-      ctx.step(isDeclined(error) ? "remind" : "cancel", () => assert.fail("it is new"))
-    );
+    const way = await pay(ctx).catch((error) => isDeclined(error) ? "remind" : "cancel");
+    await ctx.step("note", () => assert.fail("it runs again"));
     await ctx.waitFor("go");
+    return way;
   };
-  const { held, code, completed } = await upgraded(
-    [
-      [step("pay", 1, null, { error, retryable: true, position: 0 }), step("remind", 1, 1), GO],
-      "go",
-    ],
-    order((error) => error instanceof Declined),
-  );
-  await held(/let catch decide by its name/, "step:remind");
-  code.run = order(({ name }) => name === "Declined");
+  const noted = [DECLINED, step("note", 1, 1)];
+  const histories = [[[...noted, GO], "go"], [[...noted, POSTPONED], "go"]];
+  for (const history of histories) {
+    const { job, held, code, completed } = await upgraded(
+      history,
+      order((error) => error instanceof Declined),
+    );
+    await held(/instanceof.*`error\.name`/, "class:pay");
+    code.run = order(({ name }) => name === "Declined");
+    await completed();
+    assert.equal((await job.get()).result, "remind");
+  }
+});
+
+Deno.test("so does an error that such a job stores after the upgrade, before a step acts on its class", async () => {
+  const ways: string[] = [];
+  const { held } = await upgraded([[GO], "go"], async (ctx) => {
+    await ctx.waitFor("go");
+    const error: unknown = await pay(ctx).catch((error) => error);
+    await ctx.sleep("1s");
+    await ctx.step("act", () => ways.push(error instanceof Declined ? "remind" : "cancel"));
+  });
+  await held(/instanceof/, "class:pay");
+  assert.deepEqual(ways, []);
+});
+
+Deno.test("a test for Error needs one accepted change, and logging or rethrowing the error none", async () => {
+  const history = [[DECLINED, GO], "go"];
+  const { job, held, accept, completed } = await upgraded(history, async (ctx) => {
+    const text = await pay(ctx).catch((error) => error instanceof Error && error.message);
+    await ctx.waitFor("go");
+    return text;
+  });
+  await held(/instanceof/, "class:pay");
+  await accept();
   await completed();
+  assert.equal((await job.get()).result, "no");
+
+  const other = await upgraded(history, async (ctx) => {
+    const error = await pay(ctx).catch((error) => error);
+    await ctx.waitFor("go");
+    ctx.log(error, inspect(error));
+    throw new Error("gave up", { cause: error });
+  });
+  const { state, error } = await other.after("5m");
+  assert.deepEqual([state, error?.cause?.name], ["failed", "Declined"]);
+});
+
+const MOMENT = { kind: "sleep", name: "sleep", turn: 1, delayMs: 1 };
+const RACES = waiting(0, [signal("vote"), MOMENT]);
+const inFunction = (ctx: HandlerContext) => (async () => await ctx.waitFor("vote"))();
+const inAll = (ctx: HandlerContext) => Promise.all([ctx.waitFor("vote")]);
+
+/** Its first wait for a vote loses a race. */
+function poll(racer: (ctx: HandlerContext) => Promise<unknown>, then: Run = secondVote): Run {
+  return async (ctx) => {
+    await Promise.race([racer(ctx), ctx.sleep(1)]);
+    await ctx.waitFor("go");
+    return await then(ctx);
+  };
+}
+
+function secondVote(ctx: HandlerContext): Promise<unknown> {
+  return ctx.waitFor("vote", { timeout: "1h" });
+}
+
+Deno.test("a signal that the loser of a race takes holds its job until it is sent again", async () => {
+  const hasLost = [[RACES], [waiting(1, [signal("go")], ["signal:1:vote"])]];
+  const cases = [[hasLost, inFunction], [[[RACES]], inFunction], [[[RACES]], inAll]] as const;
+  for (const [history, racer] of cases) {
+    const { job, after, held, accept, completed } = await upgraded(history, poll(racer));
+    await job.signal("vote", "first");
+    await after("1s");
+    await job.signal("go");
+    await held(/"vote" went to an earlier waitFor.*send the signal again/, "taken:signal:1:vote");
+    await job.signal("vote", "again");
+    await accept();
+    await completed();
+    assert.equal((await job.get()).result, "again");
+  }
+});
+
+Deno.test("so it does before the job continues as new without that signal", async () => {
+  const { job, after, held } = await upgraded(
+    [[RACES]],
+    poll(inFunction, (ctx) => ctx.continueAsNew(null)),
+  );
+  await job.signal("vote");
+  await after("1s");
+  await job.signal("go");
+  await held(/"vote" went to an earlier waitFor/, "taken:signal:1:vote");
+});
+
+Deno.test("a loser that takes no signal holds nothing", async () => {
+  const { job, after, completed } = await upgraded([[RACES], "go"], poll(inFunction));
+  await after("1s");
+  await job.signal("vote", "first");
+  await completed();
+  assert.equal((await job.get()).result, "first");
+});
+
+Deno.test("a wait that is stored as lost, but whose race can't be seen, holds its job before it takes a signal", async () => {
+  const history = [[RACES], [waiting(1, [signal("go")])], "vote", "go"];
+  const { job, held, code, completed } = await upgraded(history, poll(inAll));
+  await held(/the signal "vote" had lost a race/, "lost:vote");
+  code.run = poll((ctx) => ctx.waitFor("vote"));
+  await completed();
+  assert.equal((await job.get()).result, "vote");
+});
+
+Deno.test("a lost sleep holds its job only if code follows it, and a loser may be awaited again", async () => {
+  const limit = { kind: "sleep", name: "sleep", turn: 1, delayMs: 60_000 };
+  const history = [
+    [waiting(0, [signal("vote"), limit])],
+    "vote",
+    [waiting(1, [signal("go")])],
+    "go",
+  ];
+  const racing = (follow: (sleep: Promise<void>) => Promise<unknown>): Run => async (ctx) => {
+    const racers = [inFunction(ctx), follow(ctx.sleep("1m"))];
+    await Promise.race(racers);
+    await ctx.waitFor("go");
+    await racers[1];
+  };
+  await (await upgraded(history, racing((sleep) => sleep))).completed();
+  const { held } = await upgraded(history, racing((sleep) => sleep.then(() => assert.fail())));
+  await held(/the sleep "sleep" had lost a race/, "lost:sleep");
+
+  const again = await upgraded(
+    [[RACES], [waiting(1, [signal("go")])], "go", "vote"],
+    async (ctx) => {
+      const vote = ctx.waitFor("vote");
+      await Promise.race([vote, ctx.sleep(1)]);
+      await ctx.waitFor("go");
+      return await vote;
+    },
+  );
+  await again.completed();
 });
 
 Deno.test("a signal that was passed on from the loser of a race holds its job, and can be sent again", async () => {
@@ -286,6 +424,8 @@ Deno.test("a signal that was passed on from the loser of a race holds its job, a
     await ctx.waitFor("go");
     return count;
   });
+  await held(/"vote" went to an earlier waitFor/, "taken:signal:1:vote");
+  await accept();
   await held(/without having come to the step "count"/, "step:count");
   await accept();
   await job.signal("vote", "vote");

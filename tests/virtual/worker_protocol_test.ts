@@ -492,6 +492,7 @@ Deno.test("a report of waits can be repeated, and an outdated one begins nothing
     open: [],
     resumeAt: 1,
     emptyBelow: 1,
+    isLoose: true,
     signals: 1,
   }]);
 });

@@ -13,6 +13,8 @@ import type { ErrorReport } from "./error.ts";
 
 /** The revision of the worker protocol. Attempts name it, and a worker refuses a lower one. */
 export const REVISION = 7;
+/** A TypeScript library whose reports name a lower one, like that of 0.10.0, has handlers that aren't strict. */
+export const STRICT_REVISION = 7;
 /** What the name of a step's backoff, which is a sleep, ends with. */
 export const BACKOFF = " (retry)";
 /** Characters of one step's cursor, and of all that a job keeps, with their steps' names: they are in its head. */
@@ -245,7 +247,8 @@ export interface WaitAnswer {
 export type OpenWaitRef = Pick<WaitOutcome, "id" | "check" | "payloadCheck">;
 
 /** A job's waits at the start of an attempt. The outcomes are in its journal. */
-export interface WaitSummary extends Pick<StoredWaits, "cursors" | "accepted" | "notBegun"> {
+export interface WaitSummary
+  extends Pick<StoredWaits, "cursors" | "accepted" | "notBegun" | "isLoose" | "lost"> {
   readonly open: readonly OpenWaitRef[];
   readonly begun: number;
   readonly ended: number;
@@ -272,6 +275,10 @@ export interface StoredWaits {
   readonly cursors?: readonly StepCursor[] | undefined;
   /** `kind:name` of the steps and waits that a replay need not fit. */
   readonly accepted?: readonly string[] | undefined;
+  /** A library whose handlers may not be strict has reported some of them. */
+  readonly isLoose?: true | undefined;
+  /** With `isLoose`: the ids of the open waits that the last report didn't await. Absent: none. */
+  readonly lost?: readonly string[] | undefined;
   /** From a library: they are only replayed on trial, so the attempt ends before any new work. */
   readonly isTrial?: true;
   readonly signals: number;

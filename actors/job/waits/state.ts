@@ -292,6 +292,8 @@ export interface JobWaits {
   readonly notBegun?: readonly string[] | undefined;
   /** What `seen` was when a library that reports empty fan-outs took over, or -1; absent: none has. */
   readonly seenBeforeRevision?: number | undefined;
+  /** All its waits were reported by libraries whose handlers are always strict. */
+  readonly isStrict?: true | undefined;
   /** The stored steps that its next attempt runs again. */
   readonly rerun?: readonly RerunTry[] | undefined;
   /** In the order of their steps; absent: none. */
@@ -389,6 +391,8 @@ export function summaryOf(waits: JobWaits): WaitSummary {
   const { open, begun, ended, seen, seenBeforeRevision = seen, mailbox, rerun, dropped } = waits;
   const seenWithoutEmpty = seenBeforeRevision === -1 ? undefined : seenBeforeRevision;
   const notBegun = waits.fromStep?.children?.concat(waits.notBegun ?? []) ?? waits.notBegun;
+  const isLoose = begun > 0 && !waits.isStrict;
+  const lost = isLoose ? open.filter(({ dormant }) => dormant).map(waitId) : [];
   return {
     open: open.map(refOf),
     begun,
@@ -401,6 +405,8 @@ export function summaryOf(waits: JobWaits): WaitSummary {
     ...(notBegun && { notBegun }),
     ...(waits.cursors && { cursors: waits.cursors }),
     ...(waits.accepted && { accepted: waits.accepted }),
+    ...(isLoose && { isLoose }),
+    ...(lost.length > 0 && { lost }),
   };
 }
 

@@ -20,6 +20,7 @@ import {
   checkOf,
   type NewWait,
   NO_ITEMS,
+  STRICT_REVISION,
   waitId,
   type WaitKey,
   type WaitReport,
@@ -241,6 +242,9 @@ function apply(change: WaitsChange, report: WaitReport, moment: Moment): boolean
     );
     change.set({ begun: begun + added.length, dropped, ...afterNewWaits(change.waits, added) });
   }
+  if ((report.revision ?? 0) < STRICT_REVISION) {
+    if (change.waits.isStrict) change.set({ isStrict: undefined });
+  } else if (begun === 0 && added.length > 0) change.set({ isStrict: true });
   const backoffs = added.filter(({ failure }) => failure !== undefined).length;
   if (backoffs > 0) change.set({ backoffs: (change.waits.backoffs ?? 0) + backoffs });
   if (change.waits.handlingByKey && added.some(({ signal }) => signal !== undefined)) {

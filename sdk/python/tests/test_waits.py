@@ -268,7 +268,7 @@ def test_a_fan_out_that_an_older_library_found_empty_stays_empty() -> None:
     job = Job(run)
     job.history.append({"id": "sleep:1:sleep"})
     end = job.run(empty_below=0)
-    assert (end["awaited"], end["revision"]) == (["each:2:child"], 2)
+    assert (end["awaited"], end["revision"]) == (["each:2:child"], 7)
 
 
 def test_a_step_beside_an_error_that_is_still_leaving_its_thread_is_no_reaction(

@@ -5118,6 +5118,9 @@ export interface components {
                         readonly value: string;
                     }[];
                     readonly accepted?: readonly string[];
+                    /** @constant */
+                    readonly isLoose?: true;
+                    readonly lost?: readonly string[];
                     readonly signals: number;
                 };
                 /** @description JSON text. */
@@ -5821,6 +5824,9 @@ export interface components {
                         readonly value: string;
                     }[];
                     readonly accepted?: readonly string[];
+                    /** @constant */
+                    readonly isLoose?: true;
+                    readonly lost?: readonly string[];
                     readonly signals: number;
                 };
                 /** @description JSON text. */

@@ -80,6 +80,14 @@ const WORKFLOWS = {
     await go();
     await step("close");
   },
+  async "caught-error-by-class-same-steps"({ step, pay, go }) {
+    const isDeclined = await pay().catch((error) =>
+      isRewritten() ? error.name === "Declined" : error instanceof Declined
+    );
+    await step("note");
+    await go();
+    await step("close", `close ${isDeclined ? "remind" : "cancel"}`);
+  },
   async "caught-error-of-child"({ ctx, step, go }) {
     await ctx.call("left.refuse").catch(() => step("remind"));
     await go();
@@ -91,6 +99,9 @@ const WORKFLOWS = {
     await go();
     await step("count", `count ${first},${await ctx.waitFor("vote")}`);
   },
+  "race-in-function": poll((ctx) => [(async () => await ctx.waitFor("vote"))(), ctx.sleep(1)]),
+  "race-in-all": poll((ctx) => [Promise.all([ctx.waitFor("vote")]), ctx.sleep(1)]),
+  "race-won-in-function": poll((ctx) => [ctx.waitFor("vote"), (async () => await ctx.sleep(1))()]),
   async "undos"({ ctx, act, effect, go }) {
     const book = (part) => ctx.step(part, () => effect(`undo ${act(part)}`), { undo: "left.act" });
     await book("flight");
@@ -169,6 +180,16 @@ const WORKFLOWS = {
     await step("ship");
   },
 };
+
+/** Its first wait for a vote loses a race. */
+function poll(racersOf) {
+  return async ({ ctx, step, go }) => {
+    await Promise.race(racersOf(ctx));
+    await step("remind");
+    await go();
+    await step("count", `count ${await ctx.waitFor("vote")}`);
+  };
+}
 
 function refuse() {
   throw Object.assign(new Error("refused"), { retryable: false, stack: "" });

@@ -7,6 +7,8 @@
 export interface LeftKind {
   /** Only TypeScript has it. */
   readonly isTypeScript?: true;
+  /** The stores in tests/stored/ don't have it. */
+  readonly isUnrecorded?: true;
   /** The name of the wait in which it is left; absent: `go`. */
   readonly waitsFor?: string;
   /** The requests below the job's path that let it go on; absent: the signal `go`. */
@@ -26,6 +28,14 @@ export interface LeftKind {
 }
 
 const SENDS = { before: ["send 0", "send 1"], after: ["send 2", "send 3"] } as const;
+const UNSEEN_RACE = {
+  isTypeScript: true,
+  isUnrecorded: true,
+  wakes: ["signal/vote", "signal/go"],
+  before: ["remind"],
+  after: ["count signal/vote"],
+  way: "old-worker",
+} as const;
 
 export const LEFT_KINDS: Readonly<Record<string, LeftKind>> = {
   "sleeps": { waitsFor: "trial", wakes: ["run"], before: ["pay"], after: ["mail pay"] },
@@ -50,12 +60,22 @@ export const LEFT_KINDS: Readonly<Record<string, LeftKind>> = {
     after: ["close"],
     way: "rewrite",
   },
+  "caught-error-by-class-same-steps": {
+    isTypeScript: true,
+    isUnrecorded: true,
+    before: ["pay", "note"],
+    after: ["close remind"],
+    way: "rewrite",
+  },
   "caught-error-of-child": { before: ["remind"], after: ["close"] },
   "race": {
     wakes: ["signal/vote", "signal/go"],
     before: ["remind"],
     after: ["count none,signal/vote"],
   },
+  "race-in-function": UNSEEN_RACE,
+  "race-in-all": UNSEEN_RACE,
+  "race-won-in-function": UNSEEN_RACE,
   "undos": {
     before: ["flight", "hotel"],
     after: ["car", "undo car", "undo hotel", "undo flight"],
@@ -88,3 +108,7 @@ export const LEFT_KINDS: Readonly<Record<string, LeftKind>> = {
   },
   "checkpoint-as-flag": { before: ["load", "charge"], after: ["ship"], way: "old-worker" },
 };
+
+export const RECORDED_KINDS: typeof LEFT_KINDS = Object.fromEntries(
+  Object.entries(LEFT_KINDS).filter(([, kind]) => !kind.isUnrecorded),
+);

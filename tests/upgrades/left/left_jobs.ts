@@ -18,8 +18,8 @@ interface LeftJob extends LeftKind {
 export class LeftJobs {
   readonly #jobs: readonly LeftJob[];
 
-  constructor(private readonly client: Client, { isTypeScript = true } = {}) {
-    this.#jobs = Object.entries(LEFT_KINDS)
+  constructor(private readonly client: Client, { isTypeScript = true, kinds = LEFT_KINDS } = {}) {
+    this.#jobs = Object.entries(kinds)
       .filter(([, kind]) => isTypeScript || !kind.isTypeScript)
       .map(([name, kind]) => ({ ...kind, id: `left.${name}` }));
   }
@@ -32,7 +32,8 @@ export class LeftJobs {
       await this.client.until(id, (job) => {
         assert.notEqual(job.state, "failed", `${id}: ${job.error?.message}`);
         const { waitingFor } = job as { waitingFor?: { name: string }[] | null };
-        return job.state === "scheduled" && waitingFor?.[0]?.name.startsWith(waitsFor) === true;
+        return job.state === "scheduled" &&
+          waitingFor?.some(({ name }) => name.startsWith(waitsFor)) === true;
       }, { what: `waits for ${waitsFor}` });
     }
   }

@@ -16,6 +16,7 @@ from ..._protocol.checks import chars
 from ..._protocol.failure import failure_report
 from ..._protocol.keys import BACKOFF_SUFFIX, key_of, keyless_mark_of, title_of
 from ..._protocol.outbox import Verdict, pending_verdict
+from ..._protocol.revision import REVISION
 from ..._protocol.step_starts import StepTry
 from ..step_history import Step, Wait
 from ..wait_calls import PAYLOAD_CHARS_MAX, WaitCall
@@ -28,8 +29,6 @@ from .rules import broken_by_use
 from .step_errors import StepErrors
 
 _NEW_WAITS_MAX = 40
-_REPORT_REVISION = 2
-"""Tells the node that this library stores fan-outs without items."""
 
 
 @dataclass(eq=False)
@@ -279,7 +278,7 @@ class Waits:
         awaited += [keyless_mark_of(one) for one in awaited if self._pending[one].takes_keyless]
         terms = [self._terms_of(wait) for wait in begin]
         report = {"known": self._known, "begin": terms, "awaited": awaited}
-        report["revision"] = _REPORT_REVISION
+        report["revision"] = REVISION
         # A signal in the mailbox is worth a request, because that saves a replay.
         may_have_signal = (
             self._signals > 0
