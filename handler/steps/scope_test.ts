@@ -11,7 +11,10 @@ Deno.test("a step that is still running gets the timeout of the step around it",
   const place = { owner: {}, turn: 1, tries: 1, order: { after: "" } };
   const outer = new StepScope({ ...place, name: "import", outer: undefined });
   const inner = new StepScope({ ...place, name: "page", outer });
-  const result = outer.within({ ms: 1_000, after, onTimeout() {} }, () => new Promise(() => {}));
+  const result = outer.within(
+    { ms: 1_000, graceMs: 0, after, onTimeout() {} },
+    () => new Promise(() => {}),
+  );
   clock.advance(999);
   assert.equal(inner.failure, undefined);
   clock.advance(1);

@@ -98,7 +98,7 @@ class FinishedSignal(Middleware):
         self._send(ctx, TaskResultStatus("SUCCESSFUL"), _return_value=result)
 
     def on_failed(self, ctx: BaseContext, error: BaseException) -> None:
-        errors = noted_errors(with_error(ctx.last_checkpoint, ctx.attempt, error), keep_late=True)
+        errors = noted_errors(with_error(ctx.last_checkpoint, ctx.attempt, error))
         stack = error.__traceback__
         try:
             raise error  # Receivers find it in `sys.exc_info()`.
