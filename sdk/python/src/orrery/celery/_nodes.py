@@ -28,7 +28,7 @@ ONLY_TASKS = "format=celery"
 
 _OTHER_SCHEME = re.compile(r"(?!https?:)\w+://", re.IGNORECASE)
 _NO_NEW_WORK = re.compile("the store (has no space left|could lose jobs)")
-"""Only these texts tell a store that needs its operator from a short outage, which is worth waiting for."""
+"""Only these texts tell a store that needs its operator from a short outage, which will pass."""
 _TASK_PATIENCE_SECONDS = 300
 """How long a running task waits for a node. Giving up loses its retry or the rest of its chain."""
 
