@@ -7,6 +7,7 @@
  * Not here: the rules, which the client shares (json_writer.ts).
  * @module
  */
+import { unwatched } from "./class_watch.ts";
 import { errorValue } from "./error_report.ts";
 import { METHOD, pathOf, whyUnfit, writeValue } from "./json_writer.ts";
 import { JSON } from "./primordials.ts";
@@ -61,7 +62,7 @@ const BIGINT_REFUSED = "which would be read back as a rounded number: write it a
  * {@link UnserializableError} for anything that would not arrive as it is, is too long, or stands for a hidden value.
  */
 export function encodeJson(value: unknown, options: EncodeOptions): string {
-  const text = encodeForLog(value, options);
+  const text = unwatched(() => encodeForLog(value, options));
   if (hasStandIn(text)) throw new UnserializableError(`${options.what} ${STAND_IN_RULE}`);
   return text;
 }

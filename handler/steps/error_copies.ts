@@ -10,7 +10,7 @@
  */
 import type { ErrorReport } from "../../actors/job/attempt/error.ts";
 import { redact } from "../../runtime/telemetry/redact.ts";
-import { watchClass } from "../attempt/class_watch.ts";
+import { unwatched, watchClass } from "../attempt/class_watch.ts";
 import { classesByCopy, classesOf } from "../attempt/error_classes.ts";
 import { withNumbers, withNumbersAsText } from "../attempt/error_numbers.ts";
 import { DETAILS_MAX, read, reportOf } from "../attempt/error_report.ts";
@@ -45,7 +45,7 @@ export interface CopyOptions {
 export function storedReportOf(thrown: unknown, retry: RetryWithClasses | undefined): ErrorReport {
   const report = reportOf(thrown);
   const retryMarks = handlerMarksOf(thrown, retry)?.join();
-  if (!(thrown instanceof Error)) {
+  if (!isInstanceOfError(thrown)) {
     return retryMarks === undefined
       ? report
       : withDetails(report, { retryMarks, ...report.details });
@@ -67,6 +67,10 @@ export function storedReportOf(thrown: unknown, retry: RetryWithClasses | undefi
     name !== "response" && !(name in all || name in report)
   ).join(" ").slice(0, TEXT_CHARS_MAX);
   return withDetails(report, { ...all, ...(omitted && { omittedFields: omitted }) });
+}
+
+function isInstanceOfError(thrown: unknown): thrown is Error {
+  return unwatched(() => thrown instanceof Error);
 }
 
 function withDetails(report: ErrorReport, all: object): ErrorReport {

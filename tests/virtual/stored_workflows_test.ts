@@ -315,6 +315,29 @@ Deno.test("a test for Error needs one accepted change, and logging or rethrowing
   assert.deepEqual([state, error?.cause?.name], ["failed", "Declined"]);
 });
 
+Deno.test("nor does an error that is stored as a value, or thrown again by a step", async () => {
+  const uses: Record<string, (ctx: HandlerContext, error: unknown) => unknown> = {
+    result: (_ctx, error) => ({ error }),
+    step: (ctx, error) => ctx.step("note", () => ({ error })),
+    payload: (ctx, error) => ctx.submit("mail", { error }),
+    child: (ctx, error) => ctx.call("mail", { error }),
+    status: (ctx, error) => ctx.status({ error }),
+    thrown: (ctx, error) =>
+      ctx.step("again", () => Promise.reject(error), { retry: { attempts: 1 } }).catch(() => {}),
+  };
+  const held = [];
+  for (const [name, use] of Object.entries(uses)) {
+    const { after } = await upgraded([[DECLINED, GO], "go"], async (ctx) => {
+      const error = await pay(ctx).catch((error) => error);
+      await ctx.waitFor("go");
+      return await use(ctx, error);
+    });
+    const { state, error } = await after("1ms");
+    if (state !== "completed") held.push(`${name}: ${error?.message}`);
+  }
+  assert.deepEqual(held, []);
+});
+
 const MOMENT = { kind: "sleep", name: "sleep", turn: 1, delayMs: 1 };
 const RACES = waiting(0, [signal("vote"), MOMENT]);
 const inFunction = (ctx: HandlerContext) => (async () => await ctx.waitFor("vote"))();
