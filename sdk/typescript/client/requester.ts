@@ -162,7 +162,6 @@ export interface EarlierAttempt<Body> {
 
 /** Sends requests. */
 export class Requester {
-  readonly #fetch: typeof fetch;
   readonly #attempts: number;
   /** By address; undefined until the addresses and the key were checked. */
   #transports: ReadonlyMap<string, Transport> | undefined;
@@ -185,8 +184,6 @@ export class Requester {
         return isAside && !options.fetch ? onceConnectable(url, ask) : ask();
       },
     );
-    // Browsers refuse a fetch that is called as somebody's method.
-    this.#fetch = options.fetch ?? ((input, init) => globalThis.fetch(input, init));
     this.#attempts = Math.max(1, options.attempts ?? ATTEMPTS_DEFAULT);
     this.random = options.random ?? Math.random;
     this.batches = options.batch ?? globalThis.navigator?.userAgent !== "Cloudflare-Workers";
@@ -378,7 +375,7 @@ export class Requester {
     const { method = "GET", path, text, signal } = request;
     this.#checked();
     checkHeaders(request.headers ?? {});
-    return await keepingMethod(this.#fetch, addressOf(this.url, path), {
+    return await keepingMethod(this.#options.fetch, addressOf(this.url, path), {
       method,
       headers: this.#headersOf(request),
       ...(text !== undefined && { body: text }),

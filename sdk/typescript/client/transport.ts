@@ -7,6 +7,7 @@
  *
  * Invariants: client.T1. A `fetch` that was passed in, or that has replaced the global one, gets every request.
  * client.T2. No redirect turns a change into a GET, whose answer would look like success.
+ * client.T3. No redirect sends a change to another origin with credentials, which a `fetch` that was passed in may add.
  * @module
  */
 
@@ -44,12 +45,16 @@ export type Transport = (request: HttpRequest) => Exchange;
 
 const REDIRECTS_MAX = 5;
 
-/** Follows only the redirects that keep the method, and returns any other (client.T2). */
+/** Browsers refuse a fetch that is called as somebody's method. */
+const globalFetch: typeof fetch = (input, init) => globalThis.fetch(input, init);
+
+/** Follows only the redirects that keep the method, and returns any other (client.T2). `given`: the user's `fetch`. */
 export async function keepingMethod(
-  send: typeof fetch,
+  given: typeof fetch | undefined,
   url: string,
   init: RequestInit & Pick<HttpRequest, "method" | "headers">,
 ): Promise<Response> {
+  const send = given ?? globalFetch;
   if (init.method === "GET") return await send(url, init);
   const kept = init.method === "POST" ? [307, 308] : [301, 302, 307, 308];
   const headers = { ...init.headers };
@@ -57,21 +62,24 @@ export async function keepingMethod(
     const answer = await send(url, { ...init, headers, redirect: "manual" });
     const location = kept.includes(answer.status) && answer.headers.get("location");
     if (!location || hops === REDIRECTS_MAX) return answer;
-    await answer.body?.cancel();
     const next = new URL(location, url);
-    if (next.origin !== new URL(url).origin) delete headers["authorization"];
+    if (next.origin !== new URL(url).origin) { // (client.T3)
+      if (given !== undefined) return answer;
+      delete headers["authorization"];
+    }
+    await answer.body?.cancel();
     url = next.href;
   }
 }
 
-/** Sends with `fetch`. */
-export function fetchTransport(send: typeof fetch): Transport {
+/** Sends with the given `fetch`, or else the global one. */
+export function fetchTransport(given?: typeof fetch): Transport {
   return ({ url, method, headers, body, onText }) => {
     const controller = new AbortController();
     const { signal } = controller;
     let reader: ReadableStreamDefaultReader<Uint8Array> | undefined;
     const exchange = async (): Promise<HttpResponse> => {
-      const answer = await keepingMethod(send, url, {
+      const answer = await keepingMethod(given, url, {
         method,
         headers,
         ...(body !== undefined && { body }),
@@ -134,8 +142,7 @@ const STREAM = { stream: true };
 
 /** The transport for the API at `baseUrl` when no `fetch` was passed in. */
 export function platformTransport(baseUrl: string): Transport {
-  // Browsers refuse a fetch that is called as somebody's method.
-  const viaFetch = fetchTransport((input, init) => globalThis.fetch(input, init));
+  const viaFetch = fetchTransport();
   const base = URL.canParse(baseUrl) ? new URL(baseUrl) : undefined;
   // Any address that isn't in its normal form is left to `fetch`, which normalizes or refuses it.
   const origin = base?.href.replace(/\/+$/, "") === baseUrl.replace(/\/+$/, "") &&

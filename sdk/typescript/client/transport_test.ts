@@ -16,8 +16,8 @@ function redirecting(status: number) {
     arrived.push(`${request.method} ${body !== "" ? "body" : "no body"}, ${key}`);
     return Response.json({ id: "j" });
   });
-  const at = (place: string) =>
-    createClient({ url: `http://127.0.0.1:${server.addr.port}/${place}`, key: "k" });
+  const at = (place: string, options: { key: string } | { fetch: typeof fetch } = { key: "k" }) =>
+    createClient({ url: `http://127.0.0.1:${server.addr.port}/${place}`, ...options });
   return { arrived, at, [Symbol.asyncDispose]: () => server.shutdown() };
 }
 
@@ -42,4 +42,16 @@ Deno.test("a 307 or 308 is followed with the body, and with the key only within 
     for (const place of ["old", "far"]) await proxy.at(place).submit("mail", null);
     assert.deepEqual(proxy.arrived, ["POST body, key", "POST body, no key"]);
   }
+});
+
+Deno.test("a fetch that adds the key itself is sent to no other origin (client.T3)", async () => {
+  await using proxy = redirecting(307);
+  const withKey: typeof fetch = (url, init) =>
+    fetch(url, { ...init, headers: { ...init?.headers, authorization: "Bearer k" } });
+  await proxy.at("old", { fetch: withKey }).submit("mail", null);
+  await assert.rejects(proxy.at("far", { fetch: withKey }).submit("mail", null), {
+    status: 307,
+    message: /redirects to http:\/\/localhost/,
+  });
+  assert.deepEqual(proxy.arrived, ["POST body, key"]);
 });
