@@ -137,7 +137,9 @@ test("Sentinel: a killed primary", AFTER_PROMOTION, async (isVaried) => {
   const fault = async () => {
     await (isVaried ? redis.primary.kill() : killAheadOf(redis.replicas[0]!, redis.primary));
     await redis.giveUpPrimary();
-    return await promotion(redis.replicas);
+    const sinceMs = await promotion(redis.replicas);
+    await redis.bePatient();
+    return sinceMs;
   };
   return { redis, fault };
 });

@@ -73,6 +73,11 @@ export class RedisWithSentinel implements AsyncDisposable {
     assert.equal(await this.#leader.send("SENTINEL SET jobs down-after-milliseconds 500"), "+OK");
   }
 
+  /** Otherwise a busy machine could make it replace the new primary, too. */
+  async bePatient(): Promise<void> {
+    await this.#leader.send(`SENTINEL SET jobs down-after-milliseconds ${HANGS_AFTER_MS}`);
+  }
+
   /** A planned failover. Resolves when all other servers follow the new primary. */
   async failOver(): Promise<void> {
     const before = await this.#settledPrimary();
