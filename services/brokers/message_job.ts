@@ -45,6 +45,8 @@ export interface MessageJob {
 const PART_BYTES = 1024 * 1024;
 /** JSON may shrink by its white space, but nothing larger is worth unpacking or parsing. */
 const BODY_BYTES_MAX = 4 * SMALL_VALUE_BYTES_MAX;
+/** A header's deeper levels become null, because a few thousand overflow the stack. */
+const HEADER_DEPTH_MAX = 500;
 /** Keys that are valid as they are. `=` is left out, because it marks the hashes of the others. */
 const PLAIN_KEY = /^[A-Za-z0-9._:@/~+-]{1,100}$/;
 const TRACEPARENT = /^00-(?!0{32})[0-9a-f]{32}-(?!0{16})[0-9a-f]{16}-[0-9a-f]{2}$/;
@@ -135,13 +137,15 @@ function envelopeOf({ key, headers, origin }: Incoming, body: string): string {
 }
 
 /** Bytes become their text, or `{base64}` if they are not UTF-8, also within RabbitMQ's arrays and tables. */
-function jsonOf(value: unknown): unknown {
+function jsonOf(value: unknown, depth = 0): unknown {
   if (value instanceof Uint8Array) return textOf(value) ?? { base64: value.toBase64() };
   // amqplib reads 64-bit integers as numbers, so this one may be a neighbour of what was sent.
   if (Number.isInteger(value) && !Number.isSafeInteger(value)) return { rounded: value };
   if (typeof value !== "object" || value === null) return value;
-  if (Array.isArray(value)) return value.map(jsonOf);
-  return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, jsonOf(one)]));
+  if (depth > HEADER_DEPTH_MAX) return null;
+  const inner = (one: unknown) => jsonOf(one, depth + 1);
+  if (Array.isArray(value)) return value.map(inner);
+  return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, inner(one)]));
 }
 
 function textOf(bytes: Uint8Array): string | undefined {

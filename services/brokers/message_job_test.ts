@@ -116,6 +116,17 @@ Deno.test("an unreadable message is kept whole, with its key and headers, in as 
   }
 });
 
+Deno.test("a header that is nested too deeply for the stack is cut, and blocks no source (broker.B5)", () => {
+  let header: unknown = [];
+  for (let level = 0; level < 20_000; level++) header = [header];
+  for (const payload of ["body", "message"] as const) {
+    const jobs = jobsOf({ body: bytes("{"), headers: { tenant: "acme", header } }, { payload });
+    const [first, second] = jobs.map(({ spec }) => JSON.parse(spec.payload));
+    assert.equal(atob(first.bodyBase64), "{");
+    assert.match(atob(second.envelopeBase64), /"tenant":"acme","header":\[+null\]+/);
+  }
+});
+
 Deno.test("different keys become different valid concurrency keys", () => {
   const keyOf = (key: Uint8Array) => jobOf({ key }).spec.concurrencyKey ?? "";
   const odd = [
