@@ -29,10 +29,12 @@ export function devSources({ args, env, readFile }: ConfigSources): {
   // The project's production configuration, with its alert channels, is not meant for development.
   const passesOver = !isNamed("config", [...readEnvironment(env), ...flags]);
   const file = passesOver ? timeoutOfFile(readFile) : undefined;
+  // That variable belongs to the store in ORRERY_STORE, and SQLite would refuse it.
+  const { ORRERY_ACCEPT_DATA_LOSS: _, ...ofOwnStore } = env;
   return {
     sources: {
       args: [...args, ...own],
-      env,
+      env: hasOwnStore ? ofOwnStore : env,
       readFile: (path) => file && path === CONFIG_FILE_DEFAULT ? file.text : readFile(path),
     },
     hasOwnStore,

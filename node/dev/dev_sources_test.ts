@@ -43,3 +43,13 @@ Deno.test("devSources() has a store and one worker of its own, unless flags say 
   const given = ["--store=sqlite:x.db", "--workers", "2"];
   assert.deepEqual(argsOf(...given), given);
 });
+
+Deno.test("devSources() applies ORRERY_ACCEPT_DATA_LOSS only to a store that a flag names", () => {
+  const env = { ORRERY_STORE: "redis://127.0.0.1", ORRERY_ACCEPT_DATA_LOSS: "true" };
+  const accepts = (...args: string[]) => {
+    const outcome = loadConfig(devSources({ args, env, readFile }).sources);
+    assert.ok(outcome.kind === "config");
+    return outcome.config.store.acceptDataLoss;
+  };
+  assert.deepEqual([accepts(), accepts("--store", env.ORRERY_STORE)], [false, true]);
+});
