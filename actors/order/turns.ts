@@ -313,7 +313,7 @@ function withNewJobsHeld<State extends CreatesJobs, Reply, Effect>(
       inserts.push(draftOfMoment(job.spec, job.runAtMs, { ...context, id: draft.id }));
     } else {
       places.getOrInsert(keyIdOf(job.spec), []).push([draft.id, ticket]);
-      inserts[at] = { ...draft, ...encodeJob({ ...job, turn: { ticket, isHeld: true } }) };
+      inserts[at] = heldDraft(draft, ticket);
     }
   }
   if (places.size === 0) {
