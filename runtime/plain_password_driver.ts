@@ -15,7 +15,7 @@ export const PLAIN_PASSWORD = "the server asks for the password in clear text, a
 /** What is used of a client's connection. */
 interface LoginConnection {
   readonly stream: Socket;
-  on(event: "authenticationCleartextPassword", listener: () => void): unknown;
+  on(message: "authenticationCleartextPassword", listener: () => void): unknown;
 }
 
 /** For a connection without TLS whose user has chosen no `sslmode`. Call it before connecting. */
