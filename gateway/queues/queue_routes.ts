@@ -315,7 +315,7 @@ async function currentView(
 function changed(now: QueueSettings, asked: z.output<typeof queueSettingsSchema>): QueueUpdate {
   const { paused = now.paused, concurrency = now.concurrency, rate = now.rate, perKey } = asked;
   const inherit = perKey?.inherit ?? now.perKey.inherit;
-  const keys = perKey === null ? { ...UNLIMITED, inherit: false } : {
+  const keys = perKey === null ? { ...UNLIMITED, inherit: true } : {
     concurrency: perKey?.concurrency === undefined ? now.perKey.concurrency : perKey.concurrency,
     rate: perKey?.rate === undefined ? now.perKey.rate : perKey.rate,
     ...((perKey?.ordered ?? now.perKey.ordered) && { ordered: true }),

@@ -42,10 +42,7 @@ Deno.test("PUT /queue/{name} sets rates, and limits of each key", async () => {
     limit: 3,
     per: 90_000,
   });
-  assert.deepEqual(await put({ rate: null, perKey: null }), {
-    ...OPEN,
-    perKey: { concurrency: null, rate: null },
-  });
+  assert.deepEqual(await put({ rate: null, perKey: null }), OPEN);
 });
 
 Deno.test("PUT /queue/{name} keeps a burst until its rate is replaced", async () => {

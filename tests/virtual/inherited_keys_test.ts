@@ -96,7 +96,7 @@ Deno.test("a tenant's rate and pause hold for its fan-out", async () => {
 
 Deno.test("turning inheritance on catches the rest of a fan-out", async () => {
   const { client, pass, started, orrery } = flood();
-  await client.queues.put("shop", { perKey: null });
+  await client.queues.put("shop", { perKey: { inherit: false } });
   await client.submit("main", ["acme", 200], ACME);
   await pass("2s");
   await orrery("tenant pause acme");
@@ -111,6 +111,17 @@ Deno.test("turning inheritance on catches the rest of a fan-out", async () => {
   await orrery("queue shop --key-concurrency 3");
   assert.equal((await client.queues.get("shop")).perKey.inherit, true);
   assert.doesNotMatch(await orrery("queue shop --inherit false"), /inherited/);
+});
+
+Deno.test("without any settings of perKey, children inherit", async () => {
+  for (const inherit of [true, false]) {
+    const { client, pass } = flood(shopWith({ concurrency: 1, inherit }));
+    await client.queues.put("shop", { perKey: null });
+    await client.submit("main", ["acme", 1], ACME);
+    await pass("10s");
+    const { jobs } = await client.jobs({ name: "mail" });
+    assert.equal(only(jobs).concurrencyKey, "acme");
+  }
 });
 
 Deno.test("in a queue that 0.10.0 has stored, new jobs inherit the key, but change no order and no list", async () => {
