@@ -85,7 +85,7 @@ Deno.test(
   async () => {
     await using primary = await RedisProcess.start(NO_FILE);
     await using replica = await replicaOf(primary);
-    assert.equal(await open(primary.url), "");
+    assert.match(await open(primary.url), /if it restarts before a failover/);
     await replica.send("REPLICAOF NO ONE");
     await untilAlone(primary);
     for (const redis of [primary, replica]) {

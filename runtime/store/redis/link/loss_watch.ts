@@ -155,9 +155,11 @@ async function restartRisk(
       `jobs: ${TURN_FILE_ON}`;
     return { text, isGrave: true };
   }
-  if (hasReplica) return;
-  const text = "Redis has no append-only file, and its replica is missing, so its restart loses " +
-    `jobs: bring the replica back, or ${TURN_FILE_ON}`;
+  const text = hasReplica
+    ? "Redis has no append-only file, so if it restarts before a failover, it loses jobs and " +
+      `empties its replicas: ${TURN_FILE_ON}`
+    : "Redis has no append-only file, and its replica is missing, so its restart loses " +
+      `jobs: bring the replica back, or ${TURN_FILE_ON}`;
   return { text, isGrave: false };
 }
 
