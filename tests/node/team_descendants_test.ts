@@ -21,8 +21,7 @@ const SENDS = `export default {
 };`;
 
 Deno.test("a team's purge takes the descendants in its namespaces, and says that there are others", async () => {
-  const queues = { shop: { perKey: { inherit: true } } };
-  await using workspace = await Workspace.create({ config: { security: { keys }, queues } });
+  await using workspace = await Workspace.create({ config: { security: { keys } } });
   await workspace.writeHandler("sends", SENDS);
   const { url } = await workspace.start();
   const as = (key: string) => createClient({ url, key });
@@ -43,7 +42,7 @@ Deno.test("a team's purge takes the descendants in its namespaces, and says that
   await shop.job("Own").retry({ fromStart: true });
   await completed(8);
   await eventually(async () => await count({}) === 8 || undefined, { what: "the relays' end" });
-  assert.equal(await count({ concurrencyKey: "acme" }), 7);
+  assert.equal(await count({ concurrencyKey: "acme" }), 8);
 
   const { jobs: [foreign] } = await root.jobs({ queue: "billing" });
   await assert.rejects(shop.job(foreign!.id).purge({ descendants: true }), { status: 404 });
