@@ -11,9 +11,9 @@ const restoring = defineJob({
   retry: { attempts: 4, base: 1 },
   async run(ctx) {
     const branch = (async () => {
-      await ctx.step("run", () => new Promise((done) => setTimeout(done, 20)), {
-        key: ctx.attempt,
-      });
+      for (let key = 1; key <= ctx.attempt; key++) {
+        await ctx.step("run", () => new Promise((done) => setTimeout(done, 20)), { key });
+      }
       await ctx.step("upload", () => {});
     })();
     await ctx.step("check", () => {

@@ -85,8 +85,9 @@ export async function upgrade(
   const seconds = (performance.now() - beganMs) / 1_000;
   await endLastingWork(rig, receiver);
   const report = await assertDelivered(rig, load);
-  const args = ["--store", rig.redis.url, "--http", "127.0.0.1:0"];
-  const sources = { args, env: {}, readFile: () => undefined };
+  const args = ["--store", rig.redis.url, "--http", "127.0.0.1:0", "--config", "keys.json"];
+  const readFile = () => JSON.stringify({ security: configOf(receiver).security });
+  const sources = { args, env: {}, readFile };
   // A busy machine can make a node slow for a while, which the doctor reports too.
   const findings = await eventually(async () => {
     const all = await Array.fromAsync(examine(sources, { rollback: true }));

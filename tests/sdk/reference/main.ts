@@ -7,14 +7,14 @@
  *     deno task reference --calm                                     kills no worker, and shuffles no loop
  *     deno task reference --seed 7 --language go --show p12,p40      runs only these, and prints their traces
  *     deno task reference --rerun                                    mends a step of each job and reruns it, twice
- *     deno task reference --rerun --release 0.10.0 --upgrade-after 1  this source takes over what that one has stored
+ *     deno task reference --rerun --release 0.6.0 --upgrade-after 1  this source takes over what that one has stored
  *
  * Without `--show`, it prints the smallest program of each kind of violation.
  * Exit code 1 for a violation, 2 when the command line is wrong.
  * @module
  */
 import { parseArgs } from "node:util";
-import { PREVIOUS_RELEASE } from "../../../runtime/version_order.ts";
+import { isOlder } from "../../../runtime/version_order.ts";
 import { type Release, RELEASES } from "../../support/previous_release.ts";
 import { DIALECTS } from "./dialects.ts";
 import type { Program } from "./program.ts";
@@ -49,8 +49,8 @@ function parseArguments(args: string[]) {
   };
   const { language, release, show, unnoticeable, calm, rerun, "upgrade-after": upgrade } = values;
   if (rerun && calm) throw new TypeError("--rerun excludes --calm");
-  if (release !== undefined && (!upgrade || release !== PREVIOUS_RELEASE)) {
-    throw new TypeError(`--release needs --upgrade-after, and must be ${PREVIOUS_RELEASE}`);
+  if (release !== undefined && (!upgrade || isOlder(release, "0.6.0"))) {
+    throw new TypeError("--release needs --upgrade-after, and must be 0.6.0 or later");
   }
   if (upgrade && !(rerun && release)) {
     throw new TypeError("--upgrade-after needs --rerun and --release");

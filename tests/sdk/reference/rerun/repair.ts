@@ -29,6 +29,8 @@ export interface Stage {
   readonly client: Client;
   /** By the node's clock. */
   readonly nowMs: () => number;
+  /** Its node is of 0.6.0, which reruns only from steps, and has no options for that. */
+  readonly isOld: boolean;
 }
 
 export const ROUNDS = 3;
@@ -116,15 +118,15 @@ export class Repair implements Program {
   }
 
   async #rerun(stage: Stage, { fresh, ending }: Round): Promise<Rerun> {
-    const [random, { client }] = [this.#random, stage];
+    const [random, { client, isOld }] = [this.#random, stage];
     // A deadline that is still awaited wakes it.
     if (ending === "waits") await this.#settled(stage);
     const { name, key } = random.pick(
-      fresh.acts.filter(({ name }) => name !== LAST),
+      fresh.acts.filter(({ name, action }) => name !== LAST && (!isOld || action.op === "step")),
     );
     const fix: Fix = key !== "" && random.chance(0.5) ? { name, key } : { name };
     const options = {
-      ...(key !== "" && random.chance(0.5) && { onlyItems: true } as const),
+      ...(key !== "" && random.chance(0.5) && !isOld && { onlyItems: true } as const),
     };
     const fromStep = fix.key === undefined ? name : `${name} [key ${key}]`;
     const json = { fromStep, rerunId: `fix ${this.#fixes.push(fix)}`, ...options };

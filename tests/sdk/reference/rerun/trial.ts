@@ -50,14 +50,14 @@ export async function runRerunTrial(trial: RerunTrial): Promise<Repair[]> {
       worker = await dialect.buildInterpreter(folder, source ?? ROOT);
     }
     if (round === upgradeAfter) repairs.forEach((repair) => repair.forgetRelease());
-    await playRound(repairs, { workspace, source, worker, aheadMs: round * ROUND_MS });
+    await playRound(repairs, { workspace, source, worker, aheadMs: round * ROUND_MS, release });
   }
   return repairs;
 }
 
 async function playRound(
   repairs: readonly Repair[],
-  { workspace, source, worker: { words, env }, aheadMs }: {
+  { workspace, source, worker: { words, env }, aheadMs, release }: Pick<RerunTrial, "release"> & {
     workspace: Workspace;
     source: string | undefined;
     worker: Command;
@@ -78,6 +78,7 @@ async function playRound(
   const stage = {
     client,
     nowMs: () => Date.now() + aheadMs,
+    isOld: source !== undefined && release === "0.6.0",
   };
   const judges = new Map<string, Awaited<ReturnType<Repair["play"]>>>();
   const left = repairs.values();
