@@ -387,12 +387,17 @@ export function refOf(wait: WaitKey & Omit<OpenWaitRef, "id">): OpenWaitRef {
   return { id: waitId(wait), check, ...(payloadCheck !== undefined && { payloadCheck }) };
 }
 
+/** A timer that a rerun has renewed is dormant too, until the handler comes to it. */
+export function isLost({ dormant, renewal }: OpenWait): boolean {
+  return dormant === true && !renewal?.isPending;
+}
+
 export function summaryOf(waits: JobWaits): WaitSummary {
   const { open, begun, ended, seen, seenBeforeRevision = seen, mailbox, rerun, dropped } = waits;
   const seenWithoutEmpty = seenBeforeRevision === -1 ? undefined : seenBeforeRevision;
   const notBegun = waits.fromStep?.children?.concat(waits.notBegun ?? []) ?? waits.notBegun;
   const isLoose = begun > 0 && !waits.isStrict;
-  const lost = isLoose ? open.filter(({ dormant }) => dormant).map(waitId) : [];
+  const lost = isLoose ? open.filter(isLost).map(waitId) : [];
   return {
     open: open.map(refOf),
     begun,

@@ -7,7 +7,12 @@
 import type { HistoryLine } from "../../../actors/job/attempt/step_journal.ts";
 import { waitId } from "../../../actors/job/attempt/waits.ts";
 import type { JobState } from "../../../actors/job/state.ts";
-import { type EndedWait, NO_WAITS, type OpenWait } from "../../../actors/job/waits/state.ts";
+import {
+  type EndedWait,
+  isLost,
+  NO_WAITS,
+  type OpenWait,
+} from "../../../actors/job/waits/state.ts";
 import type { Cut } from "./cut.ts";
 
 /** By their ids. */
@@ -34,7 +39,7 @@ export function renewedTimersOf(
 
 /** Tells whether the handler has gone on without this wait. */
 export function hasLost(wait: OpenWait, { state }: JobState): boolean {
-  return state === "completed" || wait.dormant === true && !wait.renewal?.isPending;
+  return state === "completed" || isLost(wait);
 }
 
 /** Undefined: it has lost. */
