@@ -115,8 +115,12 @@ export class Search {
     }).sort(byScore);
     const own = byPage(found.filter(isOwn), words);
     const elsewhere = byPage(found.filter((entry) => !isOwn(entry)), words);
-    const isForeign = (ids: Scores) =>
-      [...ids.keys()].filter((id) => isOwn(this.#entries[id] as Entry)).length < FOREIGN * ids.size;
+    const isForeign = (ids: Scores) => {
+      // The changelog speaks of every manual's subjects.
+      const entries = [...ids.keys()].map((id) => this.#entries[id] as Entry)
+        .filter(({ page }) => page.kind !== "overview");
+      return entries.filter(isOwn).length < FOREIGN * entries.length;
+    };
     const subjects = termsOf(
       `${elsewhere[0]?.page.manual ?? ""} ${elsewhere[0]?.page.title ?? ""}`,
     );
