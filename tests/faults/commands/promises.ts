@@ -24,6 +24,11 @@ export function itemsOf(job: Pick<Job, "payload"> | undefined): readonly string[
   return Array.isArray(job?.payload) ? job.payload : [];
 }
 
+/** A job that has inherited its key takes its place when it is due. */
+function isTooEarly({ keyInherited, startedAt, runAt }: Job, nowMs: number): boolean {
+  return keyInherited === true && startedAt === null && Date.parse(runAt ?? "") > nowMs;
+}
+
 export class Promises {
   /** The jobs' places in their ordered keys. Those of one interval are equal. */
   readonly #places = new Map<string, { readonly key: string; readonly place: number }>();
@@ -118,14 +123,16 @@ export class Promises {
     { isSetUp, isRetry }: { isSetUp: boolean; isRetry: boolean },
   ): void {
     const now = ++this.#intervals;
-    const keyOf = ({ queue, concurrencyKey }: Start | Job) =>
-      this.scene.isOrdered && queue === QUEUE ? concurrencyKey : null;
+    // Children run within their parent's turn.
+    const keyOf = ({ id, queue, concurrencyKey }: Start | Job) =>
+      this.scene.isOrdered && queue === QUEUE && !id.includes("/~call-") ? concurrencyKey : null;
     for (const job of after.values()) {
       const [{ id }, key, old] = [job, keyOf(job), before.get(job.id)];
-      const isBack = old !== undefined && (!isOpen(old) || old.upfront?.waiting);
+      const isBack = old !== undefined &&
+        (!isOpen(old) || old.upfront?.waiting || isTooEarly(old, this.#readAtMs));
       const keepsTurn = isOpen(old) && old.startedAt !== null &&
         old.waiting?.reason !== "key-order" && this.#places.has(id);
-      if (key === null || job.upfront?.waiting) {
+      if (key === null || job.upfront?.waiting || isTooEarly(job, this.scene.site.nowMs)) {
         if (!keepsTurn || key !== this.#places.get(id)?.key) this.#places.delete(id);
       } else if (old === undefined || keyOf(old) !== key || isBack && !keepsTurn) {
         const within = isSetUp ? (LISTED.indexOf(job.payload.role) + 1) / 10 : 0;
