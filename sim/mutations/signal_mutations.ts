@@ -3,14 +3,15 @@
  * @module
  */
 import { decodeJob, encodeJob, JOB_KIND } from "../../actors/job/codec.ts";
+import { label } from "../../actors/job/stored/indexing.ts";
 import type { Signal } from "../../actors/job/waits/state.ts";
 import type { Draft, Snapshot } from "../../runtime/snapshot.ts";
-import type { Transition } from "../../runtime/store/port.ts";
+import type { Transition, Write } from "../../runtime/store/port.ts";
 import { wrapStore } from "../../runtime/store/wrapped_driver.ts";
 import type { Mutation } from "./mutation.ts";
 import { withRequestText } from "./stream_mutations.ts";
 
-/** Signals are lost, doubled, reordered, or left without a word. */
+/** Signals are lost, doubled, or reordered. */
 export const SIGNAL_MUTATIONS: readonly Mutation[] = [
   {
     name: "unread-signals-dropped",
@@ -43,17 +44,23 @@ export const SIGNAL_MUTATIONS: readonly Mutation[] = [
     relay: withRequestText((text) => text.replace(/"unread":\[[^\]]*\]/g, '"unread":[]')),
   },
   {
-    name: "unread-signals-unannounced",
-    breaks: "a job without a successor doesn't log what it leaves",
+    name: "failed-job-strands-signals",
+    breaks: "the signals that a failed job leaves unread go to no other job",
     signals: true,
-    wire: withCarried((carries) => {
-      const { lines } = carries;
-      if (lines?.stream !== "log") return carries;
-      const texts = lines.texts.map((text) => text.replace("unread", "other"));
-      return { ...carries, lines: { ...lines, texts } };
+    wire: (store) => ({
+      ...wrapStore(store, (_op, work) => work()),
+      apply: (batch) => store.apply(batch.map(strandingIfFailed)),
     }),
   },
 ];
+
+/** As if they had been sent to the job's id. */
+function strandingIfFailed(write: Write): Write {
+  if (write.kind !== "transition" || !write.index.labels.includes(label.state("failed"))) {
+    return write;
+  }
+  return { ...write, head: write.head.replaceAll(',"byKey":true', "") };
+}
 
 type Carried = NonNullable<Transition["carries"]>;
 

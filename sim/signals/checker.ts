@@ -1,16 +1,19 @@
 /**
  * Checker of signals for unique keys. It hears what senders are answered and what handlers get. Of the store it reads
- * only how jobs end, what is then in their mailboxes and logs, and what their waits have taken. It knows nothing of keys,
+ * only how jobs end, what is then in their mailboxes, and what their waits have taken. It knows nothing of keys,
  * receipts and successors.
  *
  * Invariants: sim.SG1. Each acknowledged signal is received by one wait of one job of its key, in its sender's order. Or
- * else it is with a job that has failed, was being cancelled or has read none, and whose log says so. Only such a signal may
- * come out of order, after a retry by hand. sim.SG2. No signal is received twice, even if it wasn't acknowledged.
- * sim.SG3. A signal that was sent to a job's id reaches no other job. sim.SG5. A job that has accepted a cancellation
- * passes on no signals.
+ * else a person has cancelled its job, or it is the last that an attempt has taken before its job failed or missed its
+ * deadline. Only such a signal may come out of order, after a retry by hand. sim.SG2. No signal is received twice, even
+ * if it wasn't acknowledged. sim.SG3. A signal that was sent to a job's id reaches no other job. sim.SG5. A job that has
+ * accepted a person's cancellation passes on no signals.
  * @module
  */
 import { decodeJob, JOB_KIND } from "../../actors/job/codec.ts";
+import { BY_DEADLINE } from "../../actors/job/deadlines/cancel_time.ts";
+import { EXPIRED_ERROR_NAME } from "../../actors/job/deadlines/expiry.ts";
+import type { JobState } from "../../actors/job/state.ts";
 import type { Draft, Snapshot } from "../../runtime/snapshot.ts";
 import type { Store, Write } from "../../runtime/store/port.ts";
 import { wrapStore } from "../../runtime/store/wrapped_driver.ts";
@@ -34,8 +37,13 @@ export interface Sent {
 interface StoredJob {
   readonly key: string;
   stored: Draft;
-  /** The signals that its waits have taken since it last ended. */
-  readonly taken: string[];
+  /** The last signal for the key that its waits have taken, and the last that an attempt can have seen. */
+  taken?: string;
+  handling?: string | undefined;
+  /** A person has asked to cancel it, whatever the answer was. */
+  isUnwanted?: true;
+  /** What it had left when a person's cancellation ended it, until it runs again. */
+  withheld?: readonly string[];
   isOver: boolean;
   /** As of its last write before its end. */
   isBeingCancelled?: boolean;
@@ -51,8 +59,8 @@ export class SignalChecker {
   readonly #acknowledged = new Set<string>();
   /** In the order in which they were first received. */
   readonly #received = new Map<string, Reception>();
-  /** Those that a job has announced as left at some end. */
-  readonly #announced = new Set<string>();
+  /** Those that may stay with their job. */
+  readonly #excused = new Set<string>();
   readonly #jobs = new Map<string, StoredJob>();
 
   constructor(
@@ -91,6 +99,17 @@ export class SignalChecker {
     this.#acknowledged.add(signal);
   }
 
+  askedToCancel(id: string): void {
+    const job = this.#jobs.get(id);
+    if (job) job.isUnwanted = true;
+  }
+
+  /** The acknowledged signals that a job has yet to receive. */
+  get owed(): string[] {
+    return [...this.#acknowledged]
+      .filter((signal) => !this.#received.has(signal) && !this.#excused.has(signal));
+  }
+
   isAcknowledged(signal: string): boolean {
     return this.#acknowledged.has(signal);
   }
@@ -104,19 +123,21 @@ export class SignalChecker {
     if (first) fail(key, `${signal} is received twice: by ${first.wait} and ${reception.wait}`); // (sim.SG2)
     if (to !== reception.job) fail(key, `${signal} was for ${to}, and is received by another job`); // (sim.SG3)
     if (this.#jobs.get(reception.job)?.key !== key) fail(key, `${signal} reaches another key`);
+    for (const [id, { withheld }] of this.#jobs) {
+      if (withheld?.includes(signal)) fail(key, `${id} was cancelled, and has passed on ${signal}`); // (sim.SG5)
+    }
     this.#received.set(signal, reception);
   }
 
   /** When all is at rest (sim.SG1). */
   judge(): void {
     const { fail } = this.report;
-    for (const signal of this.#acknowledged) {
-      if (this.#received.has(signal) || this.#announced.has(signal)) continue;
-      fail(this.#sent.get(signal)!.key, `${signal} was acknowledged, and is lost without a word`);
+    for (const signal of this.owed) {
+      fail(this.#sent.get(signal)!.key, `${signal} was acknowledged, and no job receives it`);
     }
     const latest = new Map<string, string>();
     for (const signal of this.#received.keys()) {
-      if (!this.#acknowledged.has(signal) || this.#announced.has(signal)) continue;
+      if (!this.#acknowledged.has(signal) || this.#excused.has(signal)) continue;
       const { key, sender, number } = this.#sent.get(signal)!;
       const before = latest.get(sender);
       if (before !== undefined && this.#sent.get(before)!.number > number) {
@@ -135,16 +156,17 @@ export class SignalChecker {
     const job = this.#jobs.get(id);
     if (job === undefined) return;
     job.stored = { ...job.stored, head, body: body ?? job.stored.body };
-    const { state, finishedAtMs, waits, running } = decodeJob(job.stored as Snapshot);
+    const state = decodeJob(job.stored as Snapshot);
+    const { finishedAtMs, running } = state;
     const { stream, texts = [] } = lines ?? {};
     for (const text of stream === "log" ? [] : texts) {
       const { signal, result } = JSON.parse(text);
-      if (signal !== undefined && result !== undefined) job.taken.push(JSON.parse(result));
+      if (signal === undefined || result === undefined) continue;
+      if (this.#isForKey(JSON.parse(result))) job.taken = JSON.parse(result);
     }
-    if (finishedAtMs !== null && !job.isOver) {
-      const mailbox = (waits?.mailbox ?? []).map(({ body }) => JSON.parse(body) as string);
-      this.#ended(id, { job, state, mailbox, log: stream === "log" ? texts.join("\n") : "" });
-    }
+    if (running !== null) job.handling = job.taken;
+    if (finishedAtMs === null) job.withheld = [];
+    else if (!job.isOver) this.#ended(id, job, state);
     job.isOver = finishedAtMs !== null;
     job.isBeingCancelled = running?.cancelling === true;
   }
@@ -153,38 +175,21 @@ export class SignalChecker {
     if (stored.kind !== JOB_KIND) return;
     const key = decodeJob(stored as Snapshot).spec.uniqueKey!;
     if (this.#jobs.has(stored.id)) return this.report.fail(key, `${stored.id} is created twice`);
-    this.#jobs.set(stored.id, { key, stored, taken: [], isOver: false });
+    this.#jobs.set(stored.id, { key, stored, isOver: false });
     this.report.note(key, `${stored.id} is created`);
   }
 
-  #ended(
-    id: string,
-    { job, state, mailbox, log }: {
-      readonly job: StoredJob;
-      readonly state: string;
-      readonly mailbox: readonly string[];
-      readonly log: string;
-    },
-  ): void {
-    const isForKey = (signal: string) => this.#sent.get(signal)!.to === undefined;
-    const left = mailbox.filter(isForKey);
-    const { key } = job;
-    this.report.note(key, `${id} is ${state}, and leaves [${left}]`);
-    const count = Number(/(\d+) unread signals? of its unique key/.exec(log)?.[1] ?? 0);
-    if (job.isBeingCancelled && count < left.length) {
-      this.report.fail(key, `${id} was being cancelled, and doesn't keep its signals`); // (sim.SG5)
-    }
-    if (count > 0) {
-      if (count !== left.length) this.report.fail(key, `${id} announces ${count} signals`);
-      const read = [...this.#received].find(([signal, by]) =>
-        by.job === id && isForKey(signal) && job.taken.includes(signal)
-      );
-      if (state === "completed" && read && !job.isBeingCancelled) {
-        this.report.fail(key, `${id} has read ${read[0]}, and still has no successor`);
-      }
-      for (const signal of left) this.#announced.add(signal);
-    }
-    const last = job.taken.splice(0).findLast(isForKey);
-    if (last !== undefined && /may still have been handling/.test(log)) this.#announced.add(last);
+  #ended(id: string, job: StoredJob, { state, waits, cancelledBy, error }: JobState): void {
+    const left = (waits?.mailbox ?? []).map(({ body }) => JSON.parse(body) as string)
+      .filter((signal) => this.#isForKey(signal));
+    this.report.note(job.key, `${id} is ${state}, and leaves [${left}]`);
+    if (state !== "completed" && job.handling !== undefined) this.#excused.add(job.handling);
+    if (!job.isUnwanted || state !== "cancelled" && !job.isBeingCancelled) return;
+    for (const signal of left.concat(job.taken ?? [])) this.#excused.add(signal);
+    if (cancelledBy !== BY_DEADLINE && error?.name !== EXPIRED_ERROR_NAME) job.withheld = left;
+  }
+
+  #isForKey(signal: string): boolean {
+    return this.#sent.get(signal)!.to === undefined;
   }
 }

@@ -6,20 +6,22 @@ import { defineJob, type HandlerContext, type JobDefinition } from "../../handle
 import { delay } from "../../runtime/async.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { Reception } from "./checker.ts";
-import type { Program } from "./plan.ts";
+import type { Deadlines, Program } from "./plan.ts";
 
 export interface HandlerOptions {
   readonly name: string;
   /** That of the process, so that the handler pauses and dies with it. */
   readonly clock: Clock;
+  readonly deadlines: Deadlines;
   readonly fails: (share: number) => boolean;
   readonly onSignal: (signal: string, reception: Reception) => void;
 }
 
 export function defineReceiver(options: HandlerOptions): JobDefinition<never> {
-  const { name, clock, fails, onSignal } = options;
+  const { name, clock, deadlines, fails, onSignal } = options;
   return defineJob({
     name,
+    ...deadlines,
     run: async (ctx, program: Program) => {
       const work = (step: string, ms: number) =>
         ctx.step(step, async () => {
@@ -46,15 +48,15 @@ export function defineReceiver(options: HandlerOptions): JobDefinition<never> {
 /** Resolves with no text if none comes. */
 function nextSignal(
   ctx: HandlerContext,
-  { idleBy, idleMs }: Program,
+  { signal = "add", idleBy, idleMs }: Program,
   { options, idle }: {
     readonly options: { readonly key?: number; readonly keylessSignals?: boolean };
     readonly idle: (ms: number) => Promise<unknown>;
   },
 ): Promise<unknown> {
-  if (idleBy === "timeout") return ctx.waitFor("add", { ...options, timeout: idleMs });
+  if (idleBy === "timeout") return ctx.waitFor(signal, { ...options, timeout: idleMs });
   return Promise.race([
-    ctx.waitFor("add", options),
+    ctx.waitFor(signal, options),
     idleBy === "sleep" ? ctx.sleep(idleMs) : idle(idleMs),
   ]);
 }

@@ -5,8 +5,10 @@
 import { BEGIN_MS, drawFaults, times, type WorldPlan } from "../streams/plan.ts";
 import { Random } from "../world/random.ts";
 
-/** The payload of a job: a loop that takes the signals named `add`. */
+/** The payload of a job: a loop that takes the signals of one name. */
 export interface Program {
+  /** By default `add`. */
+  readonly signal?: PlannedSender["signal"];
   /** What ends a wait without a signal after `idleMs`: its time-out, or a sleep or step that it races. */
   readonly idleBy: "timeout" | "sleep" | "step";
   readonly idleMs: number;
@@ -35,7 +37,7 @@ export interface Sending {
 }
 
 export interface PlannedSender {
-  /** No handler waits for a `stray` signal. */
+  /** No handler waits for a `stray` signal until all else is over. */
   readonly signal: "add" | "stray";
   readonly sendings: readonly Sending[];
 }
@@ -51,6 +53,7 @@ export const ACTIONS = [
   "replace",
   "queue-one",
   "window",
+  "pause",
 ] as const;
 
 export interface PlannedKey {
@@ -65,7 +68,14 @@ export interface PlannedKey {
   readonly actions: readonly { readonly atMs: number; readonly action: typeof ACTIONS[number] }[];
 }
 
+/** What the handler of the nodes declares for its jobs, ms. A submission with a signal can't have these. */
+export interface Deadlines {
+  readonly sla?: { readonly cancelAfter: number };
+  readonly expires?: number;
+}
+
 export interface SignalPlan extends WorldPlan {
+  readonly deadlines: Deadlines;
   readonly keys: readonly PlannedKey[];
 }
 
@@ -73,7 +83,28 @@ export function signalPlanOf(seed: number): SignalPlan {
   const random = new Random(seed).fork("signals");
   const keys = times(random.int(1, 3), (at) => drawKey(`key-${at}`, random));
   const faults = drawFaults(random, keys.flatMap(({ atMs }) => [atMs, atMs + 1_500]));
-  return { nodes: 1 + seed % 3, loss: random.pick([0, 0.05, 0.2]), keys, faults };
+  const loss = random.pick([0, 0.05, 0.2]);
+  const deadlines = {
+    ...(random.chance(0.35) && { sla: { cancelAfter: random.pick([300, 1_000]) } }),
+    ...(random.chance(0.2) && { expires: 200 }),
+  };
+  return { nodes: 1 + seed % 3, loss, keys, faults, deadlines };
+}
+
+/** Takes all signals of this name that its job has. */
+export function readerOf(signal: PlannedSender["signal"]): Program {
+  return {
+    signal,
+    idleBy: "timeout",
+    idleMs: 1,
+    hasKeys: false,
+    signalsMax: 500,
+    continuations: 0,
+    stepMs: 0,
+    lastStepMs: 0,
+    leavesWait: false,
+    failShare: 0,
+  };
 }
 
 export function textOfSignalPlan({ nodes, keys, faults }: SignalPlan): string {

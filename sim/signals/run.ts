@@ -20,6 +20,7 @@ import {
   type ACTIONS,
   type PlannedKey,
   type PlannedSender,
+  readerOf,
   type Sending,
   type SignalPlan,
   signalPlanOf,
@@ -33,6 +34,8 @@ const END_MS = HEAL_MS + 300_000;
 const REQUEST_MS = 2_000;
 /** Longer than an outbox entry waits to be told again, ms. */
 const REST_MS = 40_000;
+/** A job that reads what is left may miss its deadline, or expire. */
+const LAST_SIGNALS = ["add", "stray", "add", "stray", "add", "stray"] as const;
 
 /** Runs one seed; its verdict has up to `lines` of the last events. */
 export function runSignals(seed: number, lines: number, mutation?: Mutation): Promise<Verdict> {
@@ -68,6 +71,7 @@ class World extends WholeWorld {
     return defineReceiver({
       name,
       clock,
+      deadlines: this.plan.deadlines,
       fails: (share) => !this.isHealed && this.#failures.chance(share),
       onSignal: (signal, reception) => this.observer.received(signal, reception),
     });
@@ -88,14 +92,29 @@ class World extends WholeWorld {
         time.after(atMs, () => void this.#act(key, action));
       }
     }
-    let busyMs = HEAL_MS + LATE_MS_MAX;
+    await this.#comeToRest(HEAL_MS + LATE_MS_MAX, REST_MS);
+    // What a job that has read none has left waits for the key's next submission.
+    for (const [round, signal] of LAST_SIGNALS.entries()) {
+      const sendings = [{ pauseMs: 0, count: 1, route: "job", repeatsAfterMs: undefined }] as const;
+      for (const key of this.plan.keys) {
+        if (!observer.owed.some((body) => body.startsWith(key.key))) continue;
+        const last = { ...key, atMs: 0, program: readerOf(signal) };
+        void this.#sendAll(last, { signal, sendings }, `${key.key}.last ${round}`);
+      }
+      if (this.#sending > 0) await this.#comeToRest(time.nowMs, REQUEST_MS);
+    }
+    observer.judge();
+  }
+
+  /** Until nothing has been busy for `restMs`, from `busyMs` on. */
+  async #comeToRest(busyMs: number, restMs: number): Promise<void> {
+    const { time, observer } = this;
     const isBusy = () => this.#sending > 0 || observer.unfinished !== undefined;
     await time.runUntil(() => {
       if (isBusy()) busyMs = Math.max(busyMs, time.nowMs);
-      return this.failure !== null || time.nowMs > Math.min(END_MS, busyMs + REST_MS);
+      return this.failure !== null || time.nowMs > Math.min(END_MS, busyMs + restMs);
     });
     if (isBusy()) this.fail("liveness", null, `${observer.unfinished ?? "a sender"} doesn't end`); // (sim.SG4)
-    observer.judge();
   }
 
   async #sendAll(planned: PlannedKey, { signal, sendings }: PlannedSender, sender: string) {
@@ -168,7 +187,10 @@ class World extends WholeWorld {
       this.balancer.post(to, JSON.stringify(body), REQUEST_MS);
     const submit = (rule: object) => post("/job", { ...jobOf(planned), unique: { key, ...rule } });
     const answer = await {
-      "cancel": () => post("/jobs/cancel", { ids: [id] }),
+      "cancel": () => {
+        this.observer.askedToCancel(id);
+        return post("/jobs/cancel", { ids: [id] });
+      },
       "retry": () => post(`${path}/retry`, {}),
       "retry from start": () => post(`${path}/retry`, { fromStart: true }),
       "purge": () => post("/jobs/purge", { ids: [id] }),
@@ -181,6 +203,7 @@ class World extends WholeWorld {
       "delay": () => post("/job", { ...jobOf(planned), unique: { key }, delay: 300 }),
       "replace": () => submit({ onConflict: "replace" }),
       "queue-one": () => submit({ onConflict: "queue-one" }),
+      "pause": () => post("/handlers/pause", { name: "local", for: 1_200 }),
       "window": () => submit({ window: 200 }),
     }[action]();
     this.note(key, `${action} (${id}) ${answer ? "is done" : "is refused or unanswered"}`);
