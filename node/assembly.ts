@@ -26,7 +26,6 @@ import { ClusterFeed } from "../services/events/cluster_feed_driver.ts";
 import type { QueueSettingsCache } from "../services/jobs/queue_settings_cache.ts";
 import { KeyCache } from "../services/keys/key_cache.ts";
 import type { TimedPauses } from "../services/pauses/timed_pauses_driver.ts";
-import { deadlineWarnings } from "../services/jobs/deadline_warnings.ts";
 import { unreadSignalWarnings } from "../services/jobs/unread_signal_warnings.ts";
 import { cooldownWarnings } from "../services/pauses/cooldown_warnings.ts";
 import { OPEN_GATE, type VersionGate } from "../services/versions/version_gate.ts";
@@ -41,8 +40,6 @@ import { applyQueues, makeSlots, queueCacheOf, quotasOf, warnOfOverrides } from 
 import type { NodeTraces } from "./traces/node_traces.ts";
 import type { NodeWebhooks } from "./webhooks.ts";
 import { workerHooks } from "./workers.ts";
-import { warnOfLostPlaces } from "./lost_places.ts";
-import { PlaceWarnings } from "./place_warnings.ts";
 import { Receipts } from "../services/jobs/submit/receipts.ts";
 
 export interface AssemblyOptions extends
@@ -116,9 +113,6 @@ export function assemble(options: AssemblyOptions): Assembly {
   const queues = queueCacheOf(config);
   const keys = new KeyCache({ clock, asked: requiresAuthentication(config.security) });
   warnOfOverrides(queues, host.log);
-  events.subscribe(
-    config.jobs.finishStartedFirst ? new PlaceWarnings(host.log) : warnOfLostPlaces(host.log),
-  );
   host.keep(queues.stored);
   host.keep(keys.stored);
 
@@ -129,7 +123,6 @@ export function assemble(options: AssemblyOptions): Assembly {
   if (metrics) events.subscribe(metrics.jobs);
   events.subscribe(feeding(feed));
   events.subscribe(cooldownWarnings(host.log));
-  events.subscribe(deadlineWarnings(host.log));
   events.subscribe(unreadSignalWarnings(host.log));
   const beginTrace = traces?.beginTrace;
   const { alerts, webhooks } = notificationsOf(config, { host, cluster, beginTrace, queues });
@@ -167,7 +160,6 @@ export function assemble(options: AssemblyOptions): Assembly {
     keyRules: {
       inherits: (queue) => queues.inherits(queue),
       isOrdered: (queue) => queues.isOrdered(queue),
-      restraintOf: (queue, key) => queues.restraintOf(queue, key),
     },
     valueBytesMax: config.limits.valueKiB * 1024,
   });

@@ -84,12 +84,6 @@ export const LOG_EVENTS: Readonly<Record<string, Readonly<Record<string, string>
     "job.signals-unread":
       "A job has ended with [signals for its key](unique-jobs.md#signal-the-job-of-a-key) that " +
       "no other job gets.",
-    "job.completed-late":
-      "A job completed after its [`sla.cancelAfter`](api.md#cancelling-a-late-job) had run out. " +
-      "Logged once for each handler.",
-    "job.deadline-exceeded":
-      "A job was [cancelled by its `sla.cancelAfter`](api.md#cancelling-a-late-job). Logged at " +
-      "most once a minute for each handler.",
     "job.cooldown-renewed": "A job [keeps renewing a cooldown](retries.md#limiting-postponements).",
     "job.limit-passed":
       "A job goes on [past its `maxPostponements`](retries.md#limiting-postponements), because " +
@@ -102,26 +96,8 @@ export const LOG_EVENTS: Readonly<Record<string, Readonly<Record<string, string>
       "Logged once for each handler.",
     "queue.overridden":
       "A queue's stored settings [override the configuration](queues.md#in-the-configuration).",
-    "job.place-lapsed": "A job has waited behind other work, because its workflow or flow has " +
-      "[lost its place](queues.md#a-workflows-place). Logged once for each handler.",
-    "job.place-among-keys":
-      "A job in [a workflow's place](queues.md#a-workflows-place) has waited for the turns of " +
-      "several keys. Logged once for each handler.",
-    "job.overtaken":
-      "A plain job or a schedule's run has waited for a second or more, while newer jobs went " +
-      "first in [their workflows' places](queues.md#a-workflows-place), or a job has missed its " +
-      "expiry or deadline that way. Logged once for each handler.",
-    "job.place-lost":
-      "This node lacks `jobs.finishStartedFirst`, and has taken [a workflow's place](queues.md#a-workflows-place) away.",
-    "queue.weight-limited":
-      "A queue [may get less than its weight](queues.md#how-queues-take-turns), because it has a rate, ordered keys or, with several nodes, other limits. Also logged if it has workers of its own beside shared ones.",
     "queue.holds-slots":
       "A queue's jobs [hold the slots](queues.md#how-queues-take-turns) that a queue with a higher weight waits for. Logged once for each queue.",
-    "schedule.late":
-      "A scheduled job runs, although it is [later than its `expires`](schedules.md).",
-    "flow.late":
-      "A scheduled flow runs, although it is [later than the `expires`](schedules.md) of one of" +
-      " its jobs, or the `sla` of its first job.",
     "schedule.blocked":
       "A schedule [is blocked](schedules.md#blocked-and-undeclared-schedules). `orrery.detail` " +
       "says why.",

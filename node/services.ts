@@ -12,7 +12,7 @@ import { BacklogService } from "../services/backlogs/backlog_service.ts";
 import { HistoryService } from "../services/history/history_service.ts";
 import { createJobService, type JobServiceDeps } from "../services/jobs/job_service.ts";
 import { missingHandlerExplainer } from "../services/jobs/missing_handler.ts";
-import { warnOfWeights } from "../services/jobs/weight_warnings_driver.ts";
+import { warnOfHeldSlots } from "../services/jobs/held_slots_driver.ts";
 import { endPausesOfGoneWorkers } from "../services/pauses/gone_workers_driver.ts";
 import { createScheduleService } from "../services/schedules/schedule_service.ts";
 import { withProblems } from "../services/schedules/shown_problems.ts";
@@ -42,7 +42,7 @@ export function servicesOf(options: ServicesOptions): ServicesOfNode {
   const plain = { ...basic, schedules };
   const watched = { ...options, registry: options.workers.registry, jobs: plain.jobs };
   endPausesOfGoneWorkers(watched);
-  warnOfWeights({ ...watched, nodes: options.host.nodes });
+  warnOfHeldSlots(watched);
   return {
     services: { ...plain, ...wrapServices(plain, options) },
     inboxJobs: plain.jobs,

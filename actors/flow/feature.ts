@@ -40,7 +40,6 @@ export const flowFeature = {
     const driver = new FlowDriver({
       upfront,
       clock,
-      log: host.log,
       recentEnds,
       read: (ids) => reads.readAll(ids),
       send: (id, message) => system.signal({ kind: FLOW_KIND, id }, message),

@@ -26,7 +26,6 @@ import type { JobState } from "../job/state.ts";
 import { ReadPace } from "../../runtime/memory/read_pace.ts";
 import { LARGE_RECIPIENTS_MAX } from "../outbox/outbox.ts";
 import { flowAsMaker } from "./ids.ts";
-import { LatenessDriver } from "./lateness_driver.ts";
 import type {
   ChildQuery,
   FlowEffect,
@@ -49,7 +48,6 @@ export const GATHERED_CHARS_MAX = 1024 * 1024;
 
 export interface FlowDriverOptions {
   readonly clock: Clock;
-  readonly log: (level: "warn", message: string, fields: Readonly<Record<string, unknown>>) => void;
   /** The committed snapshots of up to `LOAD_IDS_MAX` actors. */
   readonly read: (ids: readonly ActorId[]) => Promise<readonly (Snapshot | undefined)[]>;
   readonly recentEnds: Pick<RecentEnds, "get">;
@@ -89,11 +87,7 @@ export class FlowDriver {
   >();
   #cancelling = 0;
 
-  readonly #lateness: LatenessDriver;
-
-  constructor(private readonly options: FlowDriverOptions) {
-    this.#lateness = new LatenessDriver(options);
-  }
+  constructor(private readonly options: FlowDriverOptions) {}
 
   /** Performs an effect of a flow (actor.B2). */
   perform(effect: FlowEffect, snapshot: Snapshot): void {
@@ -125,8 +119,6 @@ export class FlowDriver {
         return this.options.upfront.release(snapshot.id, effect.jobs, effect.place);
       case "notify-schedule":
         return this.options.notifySchedule(effect.scheduleId, snapshot.id);
-      case "check-late":
-        return void this.#lateness.check(effect, snapshot);
       default:
         return unreachable(effect);
     }

@@ -35,7 +35,6 @@ function setup(stored: readonly Snapshot[] = []) {
   const reads: string[][] = [];
   const store = { down: false };
   const driver = new FlowDriver({
-    log: () => {},
     ...PLAIN_DRIVER,
     clock,
     read: (ids) => {

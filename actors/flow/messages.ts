@@ -140,7 +140,6 @@ export type FlowEffect =
   }
   /** Tell its schedule that it has ended. */
   | { readonly kind: "notify-schedule"; readonly scheduleId: string }
-  | LatenessCheck
   /** Cancel these jobs. */
   | {
     readonly kind: "cancel";
@@ -177,14 +176,4 @@ export interface ParentQuery {
   readonly jobId: ActorId;
   /** How it ended; null: to be read. */
   readonly end: NodeEnd | null;
-}
-
-/** Warn if some jobs before this one have lost more time than its `expires` (lateness_driver.ts). */
-export interface LatenessCheck {
-  readonly kind: "check-late";
-  readonly jobId: ActorId;
-  readonly expiresMs: number;
-  /** A job without parents, and when it was to start, ms. */
-  readonly first: { readonly jobId: ActorId; readonly dueAtMs: number };
-  readonly between: readonly ActorId[];
 }

@@ -28,7 +28,7 @@ import { prioritiesAfterEnd, withPassedPriority } from "../job/passed_priority.t
 import type { JobSpec } from "../job/spec.ts";
 import { largeInputChars } from "../job/value_limit.ts";
 import { callbackPayload, summaryOf } from "./callback.ts";
-import { delayOf, readFlowJob } from "./codec.ts";
+import { readFlowJob } from "./codec.ts";
 import { callbackId, flowIdOf, flowJobId } from "./ids.ts";
 import type {
   ChildQuery,
@@ -63,9 +63,6 @@ const CHECK_FIRST_MS = 5_000;
 const CHECK_PER_JOB_MS = 20;
 /** The longest time between two such checks, ms. */
 const CHECK_LAST_MS = 300_000;
-
-/** Jobs that are read, besides a first one, to find out how late a flow is. */
-const ANCESTORS_READ_MAX = 8;
 
 /** A planned check stays if at least this share of the wanted time is left until it. */
 const CHECK_KEPT_SHARE = 0.75;
@@ -356,32 +353,7 @@ export class FlowTransition {
     this.#nodes.set(node, "o");
     for (const { body } of drafts) this.#chars += body.length;
     this.#inserts.push(...drafts);
-    this.#checkLateness(node, spec);
     return true;
-  }
-
-  /** For a later job of a scheduled flow. Of its ancestors, it names one line up to a first job. */
-  #checkLateness(node: number, { expiry }: JobSpec): void {
-    const { run, resumes, graph, spec: { nodes, fire } } = this.#state;
-    const fromMs = run === 1 && resumes === undefined ? fire?.fromMs : undefined;
-    if (fromMs === undefined || expiry === undefined || !("afterMs" in expiry)) return;
-    if (this.context.nowMs - fromMs <= expiry.afterMs) return;
-    const line: number[] = [];
-    for (let [edge] = graph.edgesOf(node); edge; [edge] = graph.edgesOf(edge.parent)) {
-      line.push(edge.parent);
-    }
-    const first = line.pop();
-    if (first === undefined) return;
-    this.#effects.push({
-      kind: "check-late",
-      jobId: this.#jobId(node),
-      expiresMs: expiry.afterMs,
-      first: {
-        jobId: this.#jobId(first),
-        dueAtMs: fromMs + delayOf(nodes[first]!.job, this.#state),
-      },
-      between: line.slice(0, ANCESTORS_READ_MAX).map((one) => this.#jobId(one)),
-    });
   }
 
   /** The payloads don't count: together they are no larger than the flow itself. */

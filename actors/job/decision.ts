@@ -4,34 +4,25 @@
  *
  * Intuition: a reducer (receive.ts) does only what its message asks. What follows from a change, whichever message made
  * it, is a stage. Each stage gets the step so far, and returns that same step if it has nothing to add.
+ * Not here: what only writes a line into the job's log (log_lines.ts).
  * @module
  */
 import type { ReducerContext } from "../../runtime/actor/behaviour.ts";
 import { orderBesideRelays } from "../order/beside_relays.ts";
 import { awaitTurn, holdNewJobs, joinOrLeaveKey, noteMissingPlace } from "../order/turns.ts";
-import { dropEarlierRun, endHold, logUnreadSignals, tellRelatives } from "./aftermath.ts";
+import { dropEarlierRun, endHold, tellRelatives } from "./aftermath.ts";
 import { settleList } from "./collect/additions.ts";
-import { keepCancelTime, noteLateCompletion } from "./deadlines/cancel_after.ts";
+import { keepCancelTime } from "./deadlines/cancel_after.ts";
 import { noteExpiredItems } from "./collect/late_items.ts";
-import {
-  noteLongerDeadline,
-  noteScheduleDeadline,
-  takeDeclaredDeadline,
-} from "./deadlines/declared_deadline.ts";
+import { explainDeadline, takeDeclaredDeadline } from "./deadlines/declared_deadline.ts";
 import { warnOfFreedKey } from "./freed_key.ts";
-import { noteLapse } from "./lapsed_place.ts";
+import { withLogLines } from "./log_lines.ts";
 import type { JobMessage } from "./messages.ts";
 import { receive } from "./receive.ts";
 import { keepRerunOrder } from "./rerun_order.ts";
 import { lendPlace, movePlace, wakeInPlace } from "./started_first.ts";
 import type { JobState } from "./state.ts";
-import {
-  type JobChange,
-  type JobStep,
-  logKeptWarning,
-  noteSkippedVersions,
-  withState,
-} from "./step.ts";
+import { type JobChange, type JobStep, noteSkippedVersions, withState } from "./step.ts";
 import { discardChunks } from "./stream/discarding.ts";
 import { warnOfResumedStream } from "./stream/resuming.ts";
 import { passOnKey } from "./submitting/inherited_keys.ts";
@@ -40,7 +31,6 @@ import type { JobTerms } from "./terms.ts";
 import { parkOrRelease } from "./upfront.ts";
 import { decideSuccessor } from "./waits/key_signals.ts";
 import { BY_MAX_FAILURES, BY_PARENT } from "./waits/outbox.ts";
-import { logSignalWarning } from "./waits/signal_keys.ts";
 import { routed, withRoutedInserts } from "./worker_lanes.ts";
 
 type Stage = (step: JobStep, change: JobChange, terms: JobTerms) => JobStep;
@@ -54,23 +44,17 @@ const STAGES: readonly Stage[] = [
   // This comes before `keepCancelTime`, which begins to count.
   takeDeclaredDeadline,
   keepCancelTime,
-  // These two come before `tellRelatives` and `tellSubscribers`, which pass the error on.
-  noteLongerDeadline,
-  noteScheduleDeadline,
-  noteLateCompletion,
+  // This comes before `tellRelatives` and `tellSubscribers`, which pass the error on.
+  explainDeadline,
   // This comes before `tellRelatives` and `tellSubscribers`, which pass the place on to parents and flows.
   movePlace,
-  noteLapse,
-  // This comes before `tellRelatives` and `logUnreadSignals`, so that the log is in the order of events.
-  logSignalWarning,
   warnOfResumedStream,
   // This comes before `tellRelatives`, because a parent hears who has cancelled its child.
   recordUser,
   endHold,
-  // This comes before `tellRelatives`, which has the successor created, and before `logUnreadSignals`.
+  // This comes before `tellRelatives`, which has the successor created.
   decideSuccessor,
   tellRelatives,
-  logUnreadSignals,
   warnOfFreedKey,
   // This replaces the journals to be dropped, so it comes before `discardChunks`, which adds to them.
   dropEarlierRun,
@@ -83,8 +67,6 @@ const STAGES: readonly Stage[] = [
   tellSubscribers,
   // This follows all stages that can create a job.
   passOnKey,
-  // This logs what `passOnKey` has found.
-  logKeptWarning("keyWarning"),
   // This follows `passOnKey`, because an inherited key can be an ordered one.
   warnOfReplayedOrder,
   // This follows `passOnKey`, which makes a job's draft anew.
@@ -98,8 +80,6 @@ const STAGES: readonly Stage[] = [
   // This follows all stages that make a job's draft anew.
   lendPlace,
   wakeInPlace,
-  // This logs what `noteLapse` and `lendPlace` have found.
-  logKeptWarning("placeWarning"),
 ];
 
 /** Everything that `message` does to the job `stored`. */
@@ -116,7 +96,7 @@ export function decide(
   if (step.state === before) return step; // (job.J2)
   const change = { before, message, context };
   for (let at = 0; at < STAGES.length; at++) step = STAGES[at]!(step, change, terms);
-  return step;
+  return withLogLines(step, change, terms);
 }
 
 /** Records the user behind a change. */

@@ -12,9 +12,6 @@ export type PassedPriority = readonly [queue: string, priority: number];
 /** What the ended jobs of a flow pass on, by their nodes. */
 export type PassedPriorities = Readonly<Record<number, PassedPriority>>;
 
-export const KEEP_THEIR_PRIORITY = "the children that this job has already created keep their " +
-  "priority. To change theirs too, update each of them";
-
 export function priorityPassedBy({ place, spec }: JobState): PassedPriority | undefined {
   return place === undefined || spec.priority === 0 ? undefined : [spec.queue, spec.priority];
 }

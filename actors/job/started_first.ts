@@ -27,7 +27,6 @@ import {
   resumesInPlace,
   returnsToPlace,
 } from "./kept_place.ts";
-import { noteWithheldPriority } from "./lapsed_place.ts";
 import type { JobMessage } from "./messages.ts";
 import { priorityPassedBy, withPassedPriority } from "./passed_priority.ts";
 import { SPEC_DEFAULTS } from "./spec.ts";
@@ -130,18 +129,15 @@ function itemsToCome({ waits }: JobState): number {
 export function lendPlace(step: JobStep, { context }: JobChange): JobStep {
   const { state: job, carries } = step;
   const { place, waits } = job;
-  if (waits === undefined || carries?.inserts === undefined) return step;
-  if (place === undefined && job.spec.priority === 0) return step;
+  if (place === undefined || waits === undefined || carries?.inserts === undefined) return step;
   const isChild = ({ kind, id }: Omit<Draft, "shard">) => kind === JOB_KIND && awaits(job, id);
   const children = carries.inserts.filter(isChild);
   if (children.length === 0) return step;
-  if (place === undefined) return noteWithheldPriority(step, children, context.nowMs);
   // One share stays with the job.
   const starts = Math.floor(place.starts / (children.length + itemsToCome(job) + 1));
   // These children go to the back, and so does all that follows them, also the last items of a fan-out (place.KP4).
   if (starts === 0) {
-    const behind = withState(step, { ...job, place: { atMs: context.nowMs + 1, starts: 0 } });
-    return noteWithheldPriority(behind, children, context.nowMs);
+    return withState(step, { ...job, place: { atMs: context.nowMs + 1, starts: 0 } });
   }
   const lent = { atMs: place.atMs, starts };
   let room = ATOMIC_INSERTS_MAX - carries.inserts.length;

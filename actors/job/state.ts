@@ -141,15 +141,13 @@ export interface JobState {
   readonly upfront?: UpfrontState;
   /** Absent: it waits by its own due time. */
   readonly place?: Place;
-  /** The line for its log that says that its work has lost its place (lapsed_place.ts); empty: it is logged. */
-  readonly placeWarning?: string;
   /** Present: it waits while its parents in an ordinary flow run again, and then until this time (rerun_order.ts). */
   readonly afterParentsMs?: number | undefined;
   /** The jobs that wait so for this one's next end. */
   readonly followers?: readonly ActorId[];
   /** As in `CreatesJobs` (actors/order/turns.ts). */
   readonly lastJoin?: string;
-  /** The line for its log that says that its children escape its key; empty: it is logged. */
+  /** The line for its log about its key or that of its new jobs; empty: it is logged. */
   readonly keyWarning?: string;
   readonly progress: number | null;
   /** What its handler has last given to `ctx.status`, JSON text. */

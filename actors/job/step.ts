@@ -78,14 +78,6 @@ export function withLogLine(step: JobStep, line: string | undefined): JobStep {
   return { ...step, carries: { ...step.carries, lines: { stream, texts: [...texts, line] } } };
 }
 
-/** Logs the line that the job keeps in this field. A commit adds lines to one journal only, so that may have to wait for the next. */
-export function logKeptWarning(field: "keyWarning" | "placeWarning"): (step: JobStep) => JobStep {
-  return (step) => {
-    const logged = withLogLine(step, step.state[field]);
-    return logged === step ? step : withState(logged, { ...step.state, [field]: "" });
-  };
-}
-
 /** `step`, with a warning for the node's log. */
 export function withNodeWarning(step: JobStep, warning: HandlerWarning): JobStep {
   const effect = { kind: "warn", handler: step.state.spec.name, ...warning } as const;

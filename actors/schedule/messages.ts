@@ -72,12 +72,5 @@ export type ScheduleEffect =
   | { readonly kind: "look"; readonly jobIds: readonly string[]; readonly quotas: boolean }
   /** Log that a problem has begun or ended. */
   | { readonly kind: "log"; readonly about: ProblemKind | "end"; readonly text: string }
-  /** Log that this run is caught up so late that an `expires` in it would have passed. */
-  | {
-    readonly kind: "warn-late";
-    readonly jobId: string;
-    readonly isFlow: boolean;
-    readonly lateMs: number;
-  }
   /** Cancel these jobs. */
   | { readonly kind: "cancel"; readonly jobIds: readonly string[] };

@@ -21,11 +21,6 @@ import { scheduleIdOf } from "./ids.ts";
 import type { ScheduleEffect, ScheduleMessage } from "./messages.ts";
 import { isFlowRun } from "./run/run.ts";
 
-const CAUGHT_UP_LATE =
-  "a schedule catches up with a run that is later than its expires, which then counts from now. " +
-  "To stop late runs, use the misfire policy skip, or compare ctx.scheduledFor with the time in " +
-  "the handler";
-
 export interface ScheduleDriverOptions {
   readonly clock: Clock;
   readonly log: ActorHost["log"];
@@ -69,13 +64,6 @@ export class ScheduleDriver {
         }
         return;
       }
-      case "warn-late":
-        return this.options.log("warn", CAUGHT_UP_LATE, {
-          ...effect.isFlow ? { event: "flow.late" } : { event: "schedule.late" },
-          schedule: scheduleIdOf(snapshot.id),
-          jobId: effect.jobId,
-          lateMs: effect.lateMs,
-        });
       case "log":
         return this.#log(effect, scheduleIdOf(snapshot.id));
       default:

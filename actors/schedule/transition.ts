@@ -30,7 +30,7 @@ import type { Step } from "../../runtime/actor/behaviour.ts";
 import { type ActorId, actorId } from "../../runtime/ids.ts";
 import { ARM_AHEAD_MS, ATOMIC_INSERTS_MAX } from "../../runtime/limits.ts";
 import { ScheduleEvents } from "../alert/schedule_alert_events.ts";
-import { flowActorId, flowIdOf } from "../flow/ids.ts";
+import { flowActorId } from "../flow/ids.ts";
 import { afterFinding, type AheadFinding } from "./ahead.ts";
 import { encodeBody } from "./codec.ts";
 import { fireId, scheduleIdOf } from "./ids.ts";
@@ -470,23 +470,12 @@ export class ScheduleTransition {
       ...draftsOfRun(fire, { id, scheduleId: this.#id, spec, observed, belated, ...this.scene }),
     );
     this.#notes.decided({ ...fire, atMs: fire.nominalAtMs }, decision, id);
-    if (isCaughtUp && decision === "fired") this.#warnIfExpired(fire, id);
     if (counts) this.set({ streak: withRun(this.#state.streak ?? NO_STREAK, id) });
     const known = this.#state.last;
     const isOld = decision === "backfilled" && known !== null &&
       known.nominalAtMs >= fire.nominalAtMs;
     const last = isOld ? known : { nominalAtMs: fire.nominalAtMs, jobId: id };
     this.set({ last, ...(tracked && { open: [...open, id].slice(-OPEN_MAX) }) });
-  }
-
-  #warnIfExpired({ dueAtMs }: WaitingFire, id: ActorId): void {
-    const { spec } = this.#state;
-    const lateMs = this.scene.context.nowMs - dueAtMs;
-    if (
-      !jobsOf(spec).some(({ expiry }) => expiry && "afterMs" in expiry && expiry.afterMs < lateMs)
-    ) return;
-    const isFlow = spec.flow !== undefined;
-    this.#effects.push({ kind: "warn-late", jobId: isFlow ? flowIdOf(id) : id, isFlow, lateMs });
   }
 }
 

@@ -64,7 +64,6 @@ import type { PurgeOutcome } from "./purge.ts";
 import { withFreedDependents } from "./removal/freed_dependents.ts";
 import { purgeOne } from "./removal/removal.ts";
 import { withHeldUpWarning } from "./held_up_signals.ts";
-import { leftCooldownWarning } from "./left_cooldown.ts";
 import { missedItemWarningsOf, withListWarning } from "./list_warnings.ts";
 import { refusalOfMove } from "./order_cycle.ts";
 import { readQueueUse } from "./queue_use.ts";
@@ -307,10 +306,8 @@ class Jobs implements JobService {
     const refusal = isJobId(id) && await refusalOfMove(this.#deps, id, { changes, ...asked });
     if (refusal) return refusal;
     await this.#reserveChange(id, { ...changes, ...asked });
-    const left = isJobId(id) && await leftCooldownWarning(this.#deps, id, { changes, ...asked });
     const outcome = await this.#ask(id, { kind: "update", changes, askedAtMs, ...askedBy(asked) });
-    const told = withListWarning(withHeldUpWarning(outcome, this.#deps.clock.wallMs()));
-    return left && "record" in told ? { ...told, warnings: [...told.warnings ?? [], left] } : told;
+    return withListWarning(withHeldUpWarning(outcome, this.#deps.clock.wallMs()));
   }
 
   async amend(

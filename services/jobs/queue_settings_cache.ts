@@ -22,7 +22,7 @@ import { NamedPauses } from "../../actors/queue/named_pauses.ts";
 import { covers, namespacesOver, OWN_PREFIX } from "../../actors/queue/namespaces.ts";
 import { inheritOf } from "../../actors/queue/overrides.ts";
 import { isQueuePattern, patternOver, queuePattern } from "../../actors/queue/pauses.ts";
-import { isLimited, limitsOfKey, UNLIMITED } from "../../actors/limiter/limits.ts";
+import { UNLIMITED } from "../../actors/limiter/limits.ts";
 import { type SettingKind, SettingsCache } from "../../runtime/actor/settings_cache_driver.ts";
 import { cooldownOf } from "../../actors/timed_pause/state.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
@@ -162,12 +162,6 @@ export class QueueSettingsCache {
   /** Whether jobs that handlers create in the queue get their parent's key; undefined: it was stored without that setting. */
   inherits(name: string): boolean | undefined {
     return inheritOf(this.settings(name), this.configured(name));
-  }
-
-  /** What holds back the jobs of this key in the queue; undefined: nothing. */
-  restraintOf(queue: string, concurrencyKey: string): "limit" | "pause" | undefined {
-    if (this.pauses.over({ queue, name: undefined, concurrencyKey })) return "pause";
-    return isLimited(limitsOfKey(this.settings(queue), concurrencyKey)) ? "limit" : undefined;
   }
 
   /** The pattern by which the queue is paused together with others (actors/queue/pauses.ts); undefined: none. */

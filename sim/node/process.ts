@@ -199,7 +199,6 @@ export class SimProcess {
       keyRules: {
         inherits: () => false,
         isOrdered,
-        restraintOf: () => undefined,
       },
       isOrdered,
       interceptSignals: (signal) => {

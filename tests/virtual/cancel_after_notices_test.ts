@@ -6,8 +6,8 @@ import { type Json, only } from "../support/protocol_node.ts";
 
 const PAST_MS = SPAN_MS + 2_000;
 
-Deno.test("the node's log, the inbox and bulk actions tell of jobs that a deadline has ended", async () => {
-  const { add, all, ask, linesOf, pass } = await deadlineNode();
+Deno.test("the inbox and bulk actions tell of jobs that a deadline has ended", async () => {
+  const { add, all, ask, pass } = await deadlineNode();
   const retry = { attempts: 9, base: "1h" };
   for (const id of ["a", "b"]) await add(id, "broken", { retry });
   await add("c", "waits", { queue: "default2" });
@@ -23,8 +23,6 @@ Deno.test("the node's log, the inbox and bulk actions tell of jobs that a deadli
   };
   assert.deepEqual([await count(), await warns({})], [undefined, false]);
   await pass(PAST_MS);
-  const handlers = linesOf("job.deadline-exceeded").map(({ handler }) => handler);
-  assert.deepEqual(handlers.sort(), ["broken", "waits"]);
   assert.deepEqual([await count(), await count("?queue=default")], [3, 2]);
   assert.deepEqual(
     [await warns({}), await warns({ name: "broken" }, false), await warns({ name: "quick" })],
@@ -94,6 +92,5 @@ Deno.test("a deadline that is shorter than its handler's is explained only in th
   await add("a", "greet");
   await pass(PAST_MS);
   assert.match((await job("a")).error!.message, /greet declares 1h/);
-  assert.equal(only(linesOf("job.deadline-exceeded")).job, "a");
   assert.deepEqual(linesOf("job.deadline-kept"), []);
 });

@@ -29,16 +29,12 @@ Deno.test("a worker whose timer is early doesn't have its job cancelled early", 
   await cancelsAt("a", atMs);
 });
 
-Deno.test("a job that completes after its deadline says so, and one that is in time doesn't", async () => {
-  for (const isLate of [true, false]) {
-    const { attempt, job, linesOf, log, pass, worker } = await workerWithAttempt();
-    await pass(attempt.cancelInMs! + (isLate ? 1_000 : -1_000));
-    await worker.report(attempt, { kind: "completed", result: "1" });
-    await pass(SPAN_MS);
-    assert.equal((await job("a")).state, "completed");
-    assert.equal(/completed .* after its sla.cancelAfter had run out/.test(await log()), isLate);
-    assert.equal(linesOf("job.completed-late").length, isLate ? 1 : 0);
-  }
+Deno.test("a job completes also if the report of that comes after its deadline", async () => {
+  const { attempt, job, pass, worker } = await workerWithAttempt();
+  await pass(attempt.cancelInMs! + 1_000);
+  await worker.report(attempt, { kind: "completed", result: "1" });
+  await pass(SPAN_MS);
+  assert.equal((await job("a")).state, "completed");
 });
 
 Deno.test("a node's own attempt begins no step after the deadline", async () => {

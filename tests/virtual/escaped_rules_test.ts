@@ -1,4 +1,4 @@
-/** What gets past an expiry, a key's limit or a cooldown is announced at the time. */
+/** What gets past an expiry or a key's order is announced at the time. */
 import assert from "node:assert/strict";
 import { commandNode } from "../support/command_node.ts";
 
@@ -37,46 +37,6 @@ Deno.test("a list that starts with expired items says so, and the node does once
   }
   assert.deepEqual(events, ["job.items-expired code"]);
 });
-
-Deno.test("a job says once that its new jobs escape its key's limit in another queue", async () => {
-  const limited = { perKey: { concurrency: 1 } };
-  const { client, pass, log } = start({
-    image: { queue: "images", run: noop },
-    mail: { queue: "mail", run: noop },
-    plain: noop,
-    fansOut: (ctx, name: string) => ctx.callEach(name, [1, 2, 3], { concurrency: 1 }),
-    submits: (ctx, name: string) => ctx.submit(name, null),
-    meansIt: (ctx, name: string) => ctx.call(name, null, ACME),
-  }, { queues: { free: limited, mail: limited } });
-  for (const parent of ["fansOut", "submits", "meansIt"]) {
-    for (const child of ["image", "mail", "plain"]) {
-      const { id } = await client.submit(parent, child, { queue: "free", ...ACME });
-      await pass("5s");
-      const escapes = child === "image" && parent !== "meansIt";
-      const expected = escapes ? /^.* queue images, so they escape the limit .*"acme".*$/ : /^$/;
-      assert.match((await log(id)).join("\n"), expected, `${parent} ${child}`);
-    }
-  }
-});
-
-for (const pause of ["key", "queue"] as const) {
-  Deno.test(`an update warns if it takes a job out of the cooldown of its ${pause}`, async () => {
-    const { client, pass } = start({ refused: (ctx) => ctx.postpone("1h", { pause }) });
-    const warningsOf = async (changes: object) => {
-      const job = await client.submit("noop", null, { ...ACME, delay: "1m" });
-      return (await job.update(changes)).warnings?.join() ?? "";
-    };
-    assert.equal(await warningsOf({ queue: "paid" }), "");
-    await client.submit("refused", null, ACME);
-    await pass("1s");
-    const left = /left the cooldown.*give it a delay/;
-    assert.match(await warningsOf({ queue: "paid" }), left);
-    assert.match(await warningsOf({ concurrencyKey: "zeta" }), pause === "key" ? left : /^$/);
-    for (const changes of [{ priority: 1 }, { queue: "default" }, { queue: "paid", delay: "2h" }]) {
-      assert.equal(await warningsOf(changes), "", JSON.stringify(changes));
-    }
-  });
-}
 
 Deno.test("nothing overtakes the first jobs of an acknowledged flow, or its answer warns", async () => {
   const ran: unknown[] = [];

@@ -62,12 +62,10 @@ for (const command of ["retry f/bill", "retry-all --name bill --yes"]) {
   }
 }
 
-Deno.test("a retry says that it resumes nothing, or that the parent's rerun hasn't completed", async () => {
+Deno.test("a retry says that the parent's rerun hasn't completed", async () => {
   const { told, terms, outcome } = await billing();
   terms.waits = true;
-  for (const mode of [" --dry-run", ""]) {
-    assert.match(await told(`retry f/price --from-start --resume-flow${mode}`), /is not resumed/);
-  }
+  await told("retry f/price --from-start --resume-flow");
   assert.match(await told("retry f/bill --resume-flow"), /parent has not completed again/);
   assert.deepEqual(await outcome(), ["failed", null]);
 });

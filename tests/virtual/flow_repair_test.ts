@@ -123,7 +123,7 @@ Deno.test("a key that may not read is warned too, without any names", async () =
 Deno.test("one branch is resumed while another waits, and a third stays failed", async () => {
   const { failed, client, pass, orrery, stateOf, done } = pipeline();
   await failed("f", { ...CHAIN, slow: [], fetch2: [], store2: ["fetch", "fetch2"] });
-  assert.match((await orrery("retry f/fetch --resume-flow")).err, /other failed jobs/);
+  await orrery("retry f/fetch --resume-flow");
   assert.deepEqual([await stateOf("f"), done], ["running", ["f/fetch", "f/store", "f/mail"]]);
   assert.notEqual((await client.job("f/fetch2").retry({ resumeFlow: true })).state, "failed");
   await client.job("f/slow").signal("go");
@@ -227,15 +227,14 @@ Deno.test("later jobs of a bulk retry from the start wait for the first", async 
   assert.equal((await client.job("f/total").get()).attempt, 2);
 });
 
-Deno.test("a compensation that has outlasted the repair is skipped, and the answer says so", async () => {
+Deno.test("a compensation that has outlasted the repair is skipped", async () => {
   for (const line of ["retry f/slow", "retry-all --state cancelled"]) {
     const { failed, orrery, client, stateOf } = pipeline();
     await failed("f", { fetch: [], slow: COMPENSATED.refund! });
     await orrery("retry f/fetch --resume-flow");
     await orrery("cancel f/slow");
     await orrery(`${line} --resume-flow --from-start`);
-    const { out, err } = await orrery(`${line} --resume-flow`);
-    assert.match(out + err, /goes on without this compensation/);
+    const { out } = await orrery(`${line} --resume-flow`);
     assert.doesNotMatch(out, /1 done/);
     const { state } = await client.job("f/slow").get();
     assert.deepEqual([await stateOf("f"), state], ["completed", "cancelled"]);

@@ -253,7 +253,6 @@ Deno.test("a callback that is run again with its flow reports the new outcome", 
     terms.fails = fails;
     for (const mode of ["--dry-run", "--yes"]) {
       const text = await told(`retry-all --flow f --from-start ${mode}`);
-      assert.match(text, /runs its callback again.*may differ from the flow's state.*waits too/);
       assert.doesNotMatch(text, /old summary|made with the old|go on without/);
     }
     await pass("2m");
@@ -313,7 +312,6 @@ Deno.test("a rerun without the callback says that neither the flow nor the callb
     for (const text of [await told(`${line} --dry-run`), await told(line)]) {
       assert.match(text, KEEPS_STATE, line);
       assert.match(text, /Only a callback that is retried with the job/, line);
-      assert.doesNotMatch(text, /runs its callback again/, line);
     }
     await pass("2m");
   }

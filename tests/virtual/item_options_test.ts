@@ -106,7 +106,7 @@ Deno.test("an item that differs is told, and its list's log once", async () => {
   }
 });
 
-Deno.test("an inherited key doesn't split a list silently", async () => {
+Deno.test("items with different inherited keys share no list", async () => {
   const outcomeOf = async (options: (tenant: string) => Json) => {
     const comment = defineJob({
       name: "comment",
@@ -118,14 +118,7 @@ Deno.test("an inherited key doesn't split a list silently", async () => {
     await node.pass("1m");
     return { lists: (await lists()).length, lines: await lines() };
   };
-  const split = await outcomeOf(() => ({}));
-  assert.deepEqual([split.lists, split.lines.length], [2, 2]);
-  for (const line of split.lines) {
-    assert.match(
-      line,
-      /^comment: .* inherit its concurrencyKey .* inheritKey: false .* name the/,
-    );
-  }
+  assert.deepEqual(await outcomeOf(() => ({})), { lists: 2, lines: [] });
   assert.deepEqual(await outcomeOf(() => ({ inheritKey: false })), { lists: 1, lines: [] });
   assert.deepEqual(await outcomeOf((concurrencyKey) => ({ concurrencyKey })), {
     lists: 2,

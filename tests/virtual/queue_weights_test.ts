@@ -26,11 +26,9 @@ async function start(config: Record<string, unknown> = {}) {
   };
   const slow = () => new Promise<void>((resolve) => world.clock.after(30_000, resolve));
   const crowded: string[] = [];
-  const limited: unknown[] = [];
   const world = makeWorld({
     log: (_level, message, fields) => {
       if (fields?.["event"] === "queue.holds-slots") crowded.push(message);
-      if (fields?.["event"] === "queue.weight-limited") limited.push(fields["queue"]);
     },
     handlers: [{ name: "work", run: work }, { name: "slow", run: slow }, {
       name: "later",
@@ -48,7 +46,6 @@ async function start(config: Record<string, unknown> = {}) {
     starts,
     time,
     crowded,
-    limited,
     async wait(seconds: number) {
       const untilMs = world.clock.monotonicMs() + seconds * 1_000;
       while (world.clock.monotonicMs() < untilMs) await world.clock.tick();
@@ -164,7 +161,7 @@ Deno.test("after a change of plan, new jobs run in the new one while the earlier
 });
 
 Deno.test("a weight beside any rate is announced on one node too", async () => {
-  const { client, wait, limited } = await start();
+  const { client } = await start();
   const rate = { limit: 20, per: "second" } as const;
   const rated = { a: { rate }, b: { perKey: { rate } }, c: { keys: { acme: { rate } } } };
   for (const [name, limits] of Object.entries(rated)) {
@@ -173,8 +170,6 @@ Deno.test("a weight beside any rate is announced on one node too", async () => {
     assert.match(warnings!.join(), /a weight and a rate.*burst.*give the other queues/);
   }
   assert.equal((await client.queues.put("d", { weight: 4, concurrency: 9 })).warnings, undefined);
-  await wait(10);
-  assert.deepEqual(limited, ["a", "b", "c"]);
 });
 
 for (
@@ -242,27 +237,5 @@ Deno.test("a light queue is named for holding slots only of workers that the hea
     await client.submit("far", null, { queue: "a" });
     await wait(10);
     assert.equal(crowded.length, queues.length - 1);
-  }
-});
-
-Deno.test("the node says once when a queue's own worker costs it its share of the shared ones", async () => {
-  const cases = [
-    { second: ["a"], filled: ["a", "b"], named: ["a"] },
-    { second: ["b"], filled: ["a", "b"], named: ["b"] },
-    { second: ["a", "b"], filled: ["a", "b"], named: [] },
-    { second: ["a"], filled: ["a"], named: [] },
-    { first: ["a"], second: ["b"], filled: ["a", "b"], named: [] },
-  ];
-  for (const { first = ["a", "b"], second, filled, named } of cases) {
-    const { client, work, wait, limited } = await start({ queues: { a: { weight: 4 } } });
-    const terms = { handlers: [{ name: "far" }], leaseMs: 600_000, concurrency: 2 };
-    const workers = [first, second].map((queues, at) => ({ ...terms, id: `w${at}`, queues }));
-    for (const worker of workers) await work({ worker });
-    for (const queue of filled) await client.submitMany(Array(9).fill({ name: "far", queue }));
-    for (const worker of workers) {
-      await work({ worker, poll: { number: 1, free: 2, waitMs: 1_000 } });
-    }
-    await wait(30);
-    assert.deepEqual(limited, named, JSON.stringify({ first, second, filled }));
   }
 });

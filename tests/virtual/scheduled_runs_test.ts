@@ -209,74 +209,46 @@ Deno.test("a schedule warns of dst only where that has no effect", async () => {
   ) assert.equal(await warns(timing), false, JSON.stringify(timing));
 });
 
-/** A node with the schedule `report`, which collects the events of its warnings. */
-async function watchedSchedule(schedule: object) {
-  const events: unknown[] = [];
-  const log = (level: string, _message: string, fields?: Readonly<Record<string, unknown>>) =>
-    void (level === "warn" && events.push(fields?.["event"]));
-  const node = virtualNode(NOW, {}, { log });
+/** A node with the schedule `report`, which can miss some time. */
+async function scheduleNode(schedule: object) {
+  const node = virtualNode(NOW);
   await node.ask("PUT /schedule/report", { cron: NIGHTLY, ...schedule });
   const backAt = async (time: string) => {
     node.world.clock.skipTo(Date.parse(`2027-01-11T${time}:00Z`));
     node.world.system.capacityFreed();
     await node.pass("1m");
   };
-  return { ...node, events, backAt };
+  return { ...node, backAt };
 }
 
 /** `send` expires, and follows `make` and a further job. */
-function sendingFlow(make: object = {}) {
+function sendingFlow() {
   const jobs = [
-    { key: "make", job: { name: "work", queue: "making", ...make } },
+    { key: "make", job: { name: "work" } },
     { key: "check", job: { name: "work" }, dependsOn: ["make"] },
     { key: "send", job: { name: "work", expires: "1h" }, dependsOn: ["check"] },
   ];
   return { flow: { jobs } };
 }
 
-Deno.test("the log tells of a later job that runs although its flow is later than its expires", async () => {
-  for (const [time, expected] of [["02:30", []], ["03:30", ["flow.late"]]] as const) {
-    const { backAt, runs, events } = await watchedSchedule(sendingFlow());
-    await backAt(time);
-    assert.deepEqual([runs.length, events], [3, expected]);
-  }
+Deno.test("a later job runs although its flow is later than its expires", async () => {
+  const { backAt, runs } = await scheduleNode(sendingFlow());
+  await backAt("03:30");
+  assert.equal(runs.length, 3);
 });
 
-Deno.test("a flow is also late if an earlier job couldn't start, but not by a planned delay", async () => {
-  for (const queue of ["making", "default"]) {
-    const { ask, backAt, pass, runs, events } = await watchedSchedule(sendingFlow());
-    await ask(`PUT /queue/${queue}`, { paused: true });
-    await backAt("02:00");
-    await pass("2h");
-    await ask(`PUT /queue/${queue}`, { paused: false });
-    await pass("1m");
-    assert.deepEqual([runs.length, events], [3, ["flow.late"]]);
-  }
-  const { backAt, pass, runs, events } = await watchedSchedule(sendingFlow({ delay: "2h" }));
-  await backAt("02:00");
-  await pass("3h");
-  assert.deepEqual([runs.length, events], [3, []]);
-});
-
-Deno.test("the log tells of a run that is caught up after its expires, but not of a backfill", async () => {
+Deno.test("a run is caught up or backfilled also after its expires", async () => {
   const job = { name: "work", expires: "1h" };
-  const cases = [
-    [{ job }, "schedule.late"],
-    [{ flow: { jobs: [{ job }] } }, "flow.late"],
-    [sendingFlow(), "flow.late"],
-  ] as const;
-  for (const [run, event] of cases) {
-    for (const [time, expected] of [["02:30", []], ["03:30", [event]]] as const) {
-      const misfire = { policy: "catch-up" };
-      const { ask, backAt, pass, runs, events } = await watchedSchedule({ ...run, misfire });
-      await backAt(time);
-      const caughtUp = runs.length;
-      await ask("POST /schedule/report/backfill", {
-        from: "2027-01-05T00:00:00Z",
-        to: "2027-01-06T00:00:00Z",
-      });
-      await pass("1m");
-      assert.deepEqual([caughtUp > 0, runs.length, events], [true, 2 * caughtUp, expected]);
-    }
+  for (const run of [{ job }, { flow: { jobs: [{ job }] } }, sendingFlow()]) {
+    const misfire = { policy: "catch-up" };
+    const { ask, backAt, pass, runs } = await scheduleNode({ ...run, misfire });
+    await backAt("03:30");
+    const caughtUp = runs.length;
+    await ask("POST /schedule/report/backfill", {
+      from: "2027-01-05T00:00:00Z",
+      to: "2027-01-06T00:00:00Z",
+    });
+    await pass("1m");
+    assert.deepEqual([caughtUp > 0, runs.length], [true, 2 * caughtUp]);
   }
 });

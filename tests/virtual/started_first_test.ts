@@ -284,8 +284,7 @@ for (const [from, to] of [[0, 9], [9, 0]] as const) {
       ctx.callEach("leaf", ["first", "second"], { concurrency: 1, delay: "5s" })
     );
     await submit("main", "main", 1, { id: "w", priority: from });
-    const { warnings } = await client.job("w").update({ priority: to });
-    assert.match(String(warnings), /already created keep their priority/);
+    await client.job("w").update({ priority: to });
     await pass("1m");
     assert.deepEqual(await prioritiesIn(client), { main: to, first: from, second: to });
   });

@@ -233,7 +233,6 @@ export class FlowWorld {
     const alive = () => life === this.#life;
     const send = (pending: PendingMessage) => alive() && this.messages.push(pending);
     return new FlowDriver({
-      log: () => {},
       ...PLAIN_DRIVER,
       clock: this.clock,
       read: (ids) => {

@@ -21,8 +21,6 @@ import type { JobChanges, JobSpec, RetryPolicy } from "../spec.ts";
 import { isUntouched, isWaiting } from "../start.ts";
 import { type JobPatch, type JobStep, refused, transitionTo, unchanged } from "../step.ts";
 import type { JobState } from "../state.ts";
-import { KEEP_THEIR_PRIORITY } from "../passed_priority.ts";
-import { childrenOf } from "../waits/outbox.ts";
 import { encodeSpec } from "../codec.ts";
 
 /** `update`: changes a waiting job; refused in any other state. */
@@ -64,11 +62,7 @@ export function update(job: JobState, changes: JobChanges, context: ReducerConte
   if (runAtMs === job.runAtMs && encodeSpec(next) === encodeSpec(job)) return unchanged(job); // (job.J16)
   const { nowMs } = context;
   const patch = { maxAttempts: spent + spec.retry.attempts, ...timePatch(job, changes, nowMs) };
-  const leavesChildren = job.place !== undefined && spec.priority !== job.spec.priority &&
-    childrenOf(job.waits).length > 0;
-  const warned = leavesChildren &&
-    { reply: { kind: "done", warning: KEEP_THEIR_PRIORITY } as const };
-  const step = withTimes(transitionTo(next, patch, { nowMs, ...warned }), context);
+  const step = withTimes(transitionTo(next, patch, { nowMs }), context);
   return withFormerPayload(step, { job, why: "payload changed", nowMs });
 }
 

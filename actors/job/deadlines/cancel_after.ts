@@ -16,15 +16,7 @@ import { draftOfMoment, isDeadlineId } from "../../deadline/behaviour.ts";
 import { briefError } from "../attempt/error.ts";
 import { cancel } from "../commands/commands.ts";
 import type { JobState } from "../state.ts";
-import {
-  DONE,
-  type JobChange,
-  type JobStep,
-  withInserts,
-  withLogLine,
-  withNodeWarning,
-  withState,
-} from "../step.ts";
+import { DONE, type JobChange, type JobStep, withInserts, withState } from "../step.ts";
 import { NEVER_MS } from "../waits/state.ts";
 import { BY_DEADLINE, cancelAtMs, firstChanceMs } from "./cancel_time.ts";
 import { expire, isExpired } from "./expiry.ts";
@@ -61,19 +53,6 @@ export function cancelLate(job: JobState, context: ReducerContext): JobStep {
     effects: effects.map((one) => one.kind === "abort" ? { ...one, reason: "deadline" } : one),
     reply: DONE,
   };
-}
-
-/** Says that a job has completed after its time, in its own log and in the node's. */
-export function noteLateCompletion(step: JobStep, { before }: JobChange): JobStep {
-  const { state, finishedAtMs, spec } = step.state;
-  if (spec.sla.cancelAfterMs === undefined || state !== "completed") return step;
-  const lateMs = finishedAtMs! - (cancelAtMs(before) ?? Infinity);
-  if (before.running === null || lateMs <= 0) return step;
-  const text = `the job completed ${writtenDuration(lateMs)} after its sla.cancelAfter had run ` +
-    "out. Either its handler had returned in time and the report of that was delayed, or it " +
-    "returned before it could be told to stop";
-  const logged = withLogLine(step, `${new Date(finishedAtMs!).toISOString()} ${text}`);
-  return withNodeWarning(logged, { event: "job.completed-late", text });
 }
 
 /** Lets the time count from the job's new first chance, if it has one, and arranges for that time to be told (job.CA3). */

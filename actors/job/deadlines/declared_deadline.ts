@@ -17,64 +17,75 @@ import { cancelAtMs, firstChanceMs, isCancelledByDeadline } from "./cancel_time.
 /** The `sla.cancelAfter` that the job's handler declares, ms. */
 export type DeclaredCancelAfter = (job: Pick<JobSpec, "name" | "queue">) => number | undefined;
 
-/**
- * Says that a job's handler allows more time by now: in its error when its deadline cancels it, and in its log when it is
- * retried after that. It is no warning of the node, because the job's own `sla` may be shorter on purpose.
- */
-export function noteLongerDeadline(
+interface DeadlineTerms {
+  readonly cancelAfterOf: DeclaredCancelAfter;
+}
+
+/** Says in the error of a job that its deadline has cancelled if its handler allows more time by now, or any. */
+export function explainDeadline(
   step: JobStep,
-  { before, context }: JobChange,
-  { cancelAfterOf }: { readonly cancelAfterOf: DeclaredCancelAfter },
+  { before }: JobChange,
+  { cancelAfterOf }: DeadlineTerms,
 ): JobStep {
-  const { error, spec, finishedAtMs } = step.state;
+  const { error, spec } = step.state;
   const keptMs = spec.sla.cancelAfterMs;
-  if (keptMs === undefined) return step;
-  const isLate = isNewlyLate(error, before);
-  const runsAgain = finishedAtMs === null && isCancelledByDeadline(before);
-  const declaredMs = (isLate || runsAgain) && cancelAfterOf(spec) || 0;
-  if (declaredMs <= keptMs) return step;
-  const note = `${spec.name} declares ${writtenDuration(declaredMs)}, but a ` +
-    "job keeps the time with which it was accepted, also in a retry, and so does a schedule. " +
-    "Unless its own sla names the shorter time, submit the job or store the schedule again to " +
-    "get the handler's";
-  const text = `the job has an sla.cancelAfter of ${writtenDuration(keptMs)}. ${note}`;
-  if (!isLate) return withLogLine(step, `${new Date(context.nowMs).toISOString()} ${text}`);
+  if (keptMs === undefined || !isNewlyLate(error, before)) return step;
+  const declaredMs = cancelAfterOf(spec);
+  const note = declaredMs === undefined
+    ? spec.scheduleId && `${spec.name} declares no such time, but ${scheduleNote(spec)}`
+    : declaredMs > keptMs && longerNote(spec, declaredMs);
+  if (!note) return step;
   const message = `${error.message}. ${note}`;
   return withState(step, { ...step.state, error: { ...error, message } });
 }
 
 /**
- * Says that a schedule's run has the schedule's time, where that has made a difference: in its error if its handler
- * declares none, and in its log if it has outlasted the handler's.
+ * Logs that a job has another time than its handler declares: when it is retried after a shorter one has cancelled it,
+ * and when a schedule's run has outlasted the handler's.
  */
-export function noteScheduleDeadline(
+export function logKeptDeadline(
   step: JobStep,
   { before, context }: JobChange,
-  { cancelAfterOf }: { readonly cancelAfterOf: DeclaredCancelAfter },
+  { cancelAfterOf }: DeadlineTerms,
 ): JobStep {
-  const { error, spec, finishedAtMs } = step.state;
+  const { spec, finishedAtMs } = step.state;
   const keptMs = spec.sla.cancelAfterMs;
-  if (keptMs === undefined || !spec.scheduleId) return step;
-  const declaredMs = cancelAfterOf(spec);
-  const note = "a schedule keeps the sla.cancelAfter with which it was stored, also one from its " +
-    `handler. Unless its own sla names that time, store the schedule ${spec.scheduleId} again`;
-  if (declaredMs === undefined) {
-    if (!isNewlyLate(error, before)) return step;
-    const message = `${error.message}. ${spec.name} declares no such time, but ${note}`;
-    return withState(step, { ...step.state, error: { ...error, message } });
+  if (keptMs === undefined || (finishedAtMs === null) === (before.finishedAtMs === null)) {
+    return step;
   }
-  if (declaredMs >= keptMs || finishedAtMs === null || before.finishedAtMs !== null) return step;
+  const declaredMs = cancelAfterOf(spec) ?? keptMs;
+  const logged = (text: string) =>
+    withLogLine(step, `${new Date(context.nowMs).toISOString()} the job ${text}`);
+  const kept = writtenDuration(keptMs);
+  if (finishedAtMs === null) {
+    if (declaredMs <= keptMs || !isCancelledByDeadline(before)) return step;
+    return logged(`has an sla.cancelAfter of ${kept}. ${longerNote(spec, declaredMs)}`);
+  }
+  if (!spec.scheduleId || declaredMs >= keptMs) return step;
   if (finishedAtMs <= (cancelAtMs(before) ?? Infinity) - keptMs + declaredMs) return step;
-  const text = `the job has outlasted the ${writtenDuration(declaredMs)} that ${spec.name} ` +
-    `declares, because it had ${writtenDuration(keptMs)}: ${note}`;
-  return withLogLine(step, `${new Date(context.nowMs).toISOString()} ${text}`);
+  return logged(
+    `has outlasted the ${writtenDuration(declaredMs)} that ${spec.name} declares, because it ` +
+      `had ${kept}: ${scheduleNote(spec)}`,
+  );
+}
+
+function longerNote({ name }: JobSpec, declaredMs: number): string {
+  return `${name} declares ${writtenDuration(declaredMs)}, but a ` +
+    "job keeps the time with which it was accepted, also in a retry, and so does a schedule. " +
+    "Unless its own sla names the shorter time, submit the job or store the schedule again to " +
+    "get the handler's";
+}
+
+function scheduleNote({ scheduleId }: JobSpec): string {
+  return "a schedule keeps the sla.cancelAfter with which it was stored, also one from its " +
+    `handler. Unless its own sla names that time, store the schedule ${scheduleId} again`;
 }
 
 /** (job.CA4) */
 export function takeDeclaredDeadline(
   step: JobStep,
   { before, context }: JobChange,
-  { cancelAfterOf }: { readonly cancelAfterOf: DeclaredCancelAfter },
+  { cancelAfterOf }: DeadlineTerms,
 ): JobStep {
   const { spec, running } = step.state;
   const starts = running !== null && running.token !== before.running?.token;

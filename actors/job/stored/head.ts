@@ -62,7 +62,7 @@ const ENDS: readonly AttemptEnd[] = ["ok", "error", "timeout", "lost", "cancelle
  * f status before an error · g first start · p postponements · Q forgiven ones · q cooldowns ·
  * G signals by its unique key (state.ts) ·
  * S its stream (stream/state.ts) · V version of its last event · K the place of its work [time, starts] ·
- * L warning that it has lost that place ·
+ * L is taken, and not read ·
  * D from when its sla.cancelAfter counts · E when the late items of its list expire.
  */
 const KNOWN = new Set("yoswclmbfrhpkveaxngzuidFT_");
@@ -126,7 +126,6 @@ function annotationsOf(job: JobState): Record<string, unknown> {
   if (job.keySignals !== undefined) notes.G = job.keySignals;
   if (job.eventVersion !== undefined) notes.V = job.eventVersion;
   if (job.place !== undefined) notes.K = [job.place.atMs - birthMs, job.place.starts];
-  if (job.placeWarning !== undefined) notes.L = job.placeWarning;
   if (firstStartedAtMs !== undefined) {
     notes.g = firstStartedAtMs === null ? null : firstStartedAtMs - birthMs;
   }
@@ -225,7 +224,6 @@ export function decodeHead(
   if (annotations.raw("K") !== undefined) {
     job.place = decodePlace(annotations.list("K"), createdAtMs);
   }
-  if (annotations.raw("L") !== undefined) job.placeWarning = annotations.text("L", "");
   if (keyWarning !== null) job.keyWarning = keyWarning;
   if (annotations.raw("b") !== undefined) job.begun = annotations.list("b").map(decodeBegun);
   if (annotations.raw("u") !== undefined) {

@@ -6,8 +6,7 @@
  *
  * Invariants: submit.IK1. A key that a handler has named or declined stays. submit.IK2. A child that has inherited its
  * key takes no place in that key's order, because whoever has the turn may be waiting for it. Nor does one that names a
- * key whose turn one of its callers has. submit.IK3. A job's log says once that its new jobs escape its key's limit or
- * pause in another queue, or wait behind a job that goes on. With its items, it says that their inherited key splits their list.
+ * key whose turn one of its callers has. submit.IK3. A job's log says once that its new jobs wait behind a job that goes on.
  * submit.IK4. In a queue that was stored without `perKey.inherit`, new jobs get their key's limits and pause, but no place
  * in its order, and items get no key. 0.10.0 stored a chosen false so too, and these two could block a key or split a list.
  * Not here: when a submitted job takes its place (order.T7).
@@ -28,8 +27,6 @@ export interface KeyRules {
   /** The queue's `perKey.inherit`; undefined: it was stored without (submit.IK4). */
   inherits(queue: string): boolean | undefined;
   isOrdered(queue: string): boolean;
-  /** What holds back the jobs of a key in a queue; undefined: nothing. */
-  restraintOf(queue: string, key: string): "limit" | "pause" | undefined;
 }
 
 interface KeyTerms {
@@ -70,7 +67,6 @@ function withKeys(
   const turns = keepsTurn ? [...callersTurns, turnOf(parent)] : callersTurns;
   const detached = new Set(childrenOf(waits).filter((one) => one.detached).map((one) => one.id));
   let warning: string | undefined;
-  let split: string | undefined;
   const inserts = step.carries!.inserts!.map((draft) =>
     withSpec(draft, (spec) => {
       if (spec.submittedBy !== id) return spec;
@@ -79,16 +75,14 @@ function withKeys(
       const creator = { spec: parent, nowMs, turns: detached.has(draft.id) ? [] : turns };
       const keyed = keyedJob(spec, { creator, terms, isAwaited });
       warning ??= keyed.warning && `this job creates jobs of ${spec.name} ${keyed.warning}`;
-      split ??= whySplit(spec, keyed.spec);
       return isAwaited && creator.turns.length > 0
         ? { ...keyed.spec, callersTurns: turns }
         : keyed.spec;
     })
   );
   const keyed = { ...step, carries: { ...step.carries, inserts } };
-  const text = [keyWarning === undefined && warning, split].filter(Boolean).join(". Also, "); // (submit.IK3)
-  if (text === "") return keyed;
-  const line = `${new Date(nowMs).toISOString()} ${text}`;
+  if (keyWarning !== undefined || warning === undefined) return keyed; // (submit.IK3)
+  const line = `${new Date(nowMs).toISOString()} ${warning}`;
   return withState(keyed, { ...step.state, keyWarning: line });
 }
 
@@ -105,7 +99,7 @@ function keyedJob(
     readonly isAwaited: boolean;
   },
 ): Keyed {
-  const { concurrencyKey: key, keyOrigin, queue } = creator.spec;
+  const { concurrencyKey: key, keyOrigin } = creator.spec;
   if (spec.keyOrigin === "declined") return { spec }; // (submit.IK1)
   if (spec.concurrencyKey !== null) {
     const isPassedOn = keyOrigin === "caller" && turnOf(spec) === turnOf(creator.spec);
@@ -116,27 +110,11 @@ function keyedJob(
   const inherits = rules.inherits(spec.queue);
   if (!(inherits ?? !isItem(spec))) return { spec }; // (submit.IK4)
   const heir = { ...spec, concurrencyKey: key };
-  const escaping = whyEscaping(heir, queue, rules);
   // (submit.IK2, submit.IK4)
-  if (isAwaited || !inherits) return { spec: { ...heir, keyOrigin: "caller" }, warning: escaping };
-  if (!rules.isOrdered(heir.queue)) return { spec: heir, warning: escaping };
+  if (isAwaited || !inherits) return { spec: { ...heir, keyOrigin: "caller" } };
+  if (!rules.isOrdered(heir.queue)) return { spec: heir };
   const withPlace = { ...heir, keyOrigin: "submitter" } as const;
   return { spec: withPlace, warning: whyHeldUp(withPlace, creator) };
-}
-
-/** For a job that inherits its key from one in the queue `from`; undefined: its own queue restrains that key too. */
-function whyEscaping(
-  { queue, concurrencyKey: key }: JobSpec & { readonly concurrencyKey: string },
-  from: string,
-  rules: KeyRules,
-): string | undefined {
-  const restraint = queue === from ? undefined : rules.restraintOf(from, key);
-  if (restraint === undefined) return undefined;
-  const own = rules.restraintOf(queue, key);
-  if (own === restraint || own === "pause") return undefined;
-  return `in the queue ${queue}, so they escape the ${restraint} that its key "${key}" has in the ` +
-    `queue ${from}. To keep them in that queue, name no queue in their handler or the call. ` +
-    `Or give the key a ${restraint} in ${queue} too. If you mean it, name the key in the call`;
 }
 
 /** For a submitted job that takes a place with its inherited key; undefined: no unfinished creator is ahead of it. */
@@ -147,16 +125,6 @@ function whyHeldUp(spec: JobSpec, { turns, nowMs }: Creator): string | undefined
     "rounds. If they need no order, submit them with inheritKey: false (Python: " +
     "concurrency_key=orrery.NO_KEY, Go: NoConcurrencyKey), or start them as detached children, " +
     "which keep the key and its limits. If you mean it, name the key in the call";
-}
-
-/** For an item that has got the key of `heir`. Only the program knows whether items of different tenants belong together. */
-function whySplit(item: JobSpec, { concurrencyKey: key }: JobSpec): string | undefined {
-  if (!isItem(item) || key === item.concurrencyKey || key === item.collect.key) return undefined;
-  return `this job submits items for ${item.name} that inherit its concurrencyKey "${key}", so ` +
-    "they share no list with items that have another concurrencyKey or none, even if their " +
-    "collect.key is the same. For one list, submit them with inheritKey: false (Python: " +
-    "concurrency_key=orrery.NO_KEY, Go: NoConcurrencyKey). For a list per key, name the " +
-    "concurrencyKey in the call";
 }
 
 /** The draft with a changed spec: its own, or for a relay, that of the job which it is to make. */

@@ -48,7 +48,6 @@ export const PLAIN_TERMS: JobTerms = {
   keyRules: {
     inherits: () => false,
     isOrdered: () => false,
-    restraintOf: () => undefined,
   },
   claimSandbox: () => "ready",
   events: new JobEvents(),

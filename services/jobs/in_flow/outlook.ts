@@ -168,9 +168,7 @@ export class Outlooks {
     const { resumesFlow, fromStart, fromStep } = this.terms;
     const isRerun = job.state === "completed" && Boolean(fromStart || fromStep);
     const hasFailedSince = hasFailed(job);
-    const warnings = resumesFlow && !hasFailedSince
-      ? [`the flow ${FLOW_WARNINGS.nothingToResume}`]
-      : [];
+    const warnings: string[] = [];
     if (isRerun || resumesFlow && hasFailedSince) {
       const callback = hasCallback ? `. ${ONLY_WITH_JOB}` : "";
       warnings.push(`the flow ${FLOW_WARNINGS.keepsState}${callback}`);
@@ -189,8 +187,9 @@ export class Outlooks {
     const retry = isFirst ? "first" : hasFailed(job) ? "by-flow" : "done";
     const resumption = { flowId: flow.id, retry, keepsParents } as const;
     if (isBlocked && retry === "by-flow") {
-      const why = `the flow ${FLOW_WARNINGS.skipped}`;
-      return { warnings: [why], resumption, skip: refusalOf(job, why) };
+      const why =
+        "the flow goes on without this compensation, unless the job before it fails again";
+      return { warnings: [], resumption, skip: refusalOf(job, why) };
     }
     if (retry !== "done" && (isBlocked || failedBefore.some((id) => this.#retried.has(id)))) {
       return { warnings: [], refusal: refusalOf(job, FOLLOWS) };

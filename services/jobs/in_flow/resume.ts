@@ -5,7 +5,7 @@
  * retry that changes the job must reach the job first. If that breaks off, a plain one does the rest.
  * @module
  */
-import { decodeFlow, FLOW_KIND } from "../../../actors/flow/codec.ts";
+import { FLOW_KIND } from "../../../actors/flow/codec.ts";
 import { flowActorId } from "../../../actors/flow/ids.ts";
 import type { FlowMessage, FlowReply } from "../../../actors/flow/messages.ts";
 import type { RetryTime } from "../../../actors/flow/state.ts";
@@ -14,14 +14,12 @@ import { reportIfBug } from "../../../runtime/caught_bug.ts";
 import { unanswered } from "../../../runtime/actor/unanswered.ts";
 import { delay } from "../../../runtime/async.ts";
 import type { Clock } from "../../../runtime/clock.ts";
-import type { Snapshot } from "../../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { unknownAfter } from "../bulk/refusals.ts";
 import { mapConcurrently } from "../concurrently.ts";
 import type { CommandOutcome, JobRecord, RequestedBy, RetryOptions, Unmet } from "../requests.ts";
 import { Outlooks, type Resumption } from "./outlook.ts";
 import { readNewParents } from "./parent_results.ts";
-import { FLOW_WARNINGS } from "./warnings.ts";
 
 /** Flows that are asked at once: each is in memory for it. */
 const FLOWS_IN_FLIGHT_MAX = 32;
@@ -31,7 +29,7 @@ const PARENTS_CHARS_MAX = 1024 * 1024;
 const PAUSES_MS = [0, 10, 40, 150, 400, 1_400];
 
 type System = Pick<ActorSystem, "readAll" | "ref">;
-type Resumed = { readonly kind: "resumed"; readonly flow: Snapshot } | Unmet;
+type Resumed = { readonly kind: "resumed" } | Unmet;
 
 export interface ResumedJob extends Resumption {
   readonly id: string;
@@ -80,10 +78,7 @@ export async function retryInFlow(
   );
   if (resumed.kind !== "resumed") return resumed;
   if (resumption.retry === "by-flow" && !outlook.skip) record = await onceRetried(deps, before);
-  const others = /[fx]/.test(decodeFlow(resumed.flow).nodes)
-    ? [`the flow ${resumption.flowId} ${FLOW_WARNINGS.otherFailures}`]
-    : [];
-  return { kind: "done", record, warnings: [...warnings, ...others] };
+  return { kind: "done", record, warnings };
 }
 
 /** Asks each flow once, so that it retries parents before their children. Returns the jobs that were not resumed. */
@@ -161,7 +156,7 @@ async function resume(
   }).then((answer) => answer.kind === "replied" ? answer : unanswered(answer), unknownAfter);
   let why = "it didn't answer, so retry the job with no option but resumeFlow (--resume-flow)";
   if (outcome.kind === "replied") {
-    if (outcome.reply.kind !== "refused") return { kind: "resumed", flow: outcome.snapshot };
+    if (outcome.reply.kind !== "refused") return { kind: "resumed" };
     why = outcome.reply.why;
   } else if (retry !== "first") return outcome;
   return retry === "first"

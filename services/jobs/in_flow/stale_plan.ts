@@ -67,8 +67,7 @@ export async function followerWarnings(
     resumesFlow && flow?.state === "failed";
   if (isReplaced) return [];
   const isStale = summaryIn(job.spec, flowId) !== undefined && await keepsSteps();
-  return [FLOW_WARNINGS.callbackFollows, ...isStale ? [FLOW_WARNINGS.newSummary] : []]
-    .map((words) => `the flow ${words}`);
+  return isStale ? [`the flow ${FLOW_WARNINGS.newSummary}`] : [];
 }
 
 /** By node, how those of the flow's jobs have ended that are still stored. */

@@ -14,21 +14,13 @@ export const FLOW_WARNINGS = {
     "won't go on without the option resumeFlow (--resume-flow), so it keeps the job's failure, " +
     "even if the job completes now",
   notResumable: "won't go on",
-  otherFailures: "has other failed jobs, which stay as they are",
-  skipped: "goes on without this compensation, unless the job before it fails again",
   started: "has already started after the failure, and is neither taken back nor repeated",
-  nothingToResume:
-    "is not resumed, because this job had completed in it. To go on, resume the flow from the job that has failed",
   keepsState:
     "doesn't follow the rerun of a completed job, so a failure in that rerun doesn't change its state",
   noCompensation:
     "has skipped a compensation for a job that runs again, and won't start it even if that job " +
     "fails now. To be sure of it, submit the flow anew instead, or submit the compensation " +
     "yourself after a failure",
-  callbackFollows:
-    "runs its callback again when the retried jobs have ended, with their new outcomes, which may " +
-    "differ from the flow's state. If a job fails while later ones wait for it, the callback " +
-    "waits too, until you retry that job or cancel the later ones",
   oldResult:
     "has given this job the old result of a parent that was rerun since. To use the new one, retry " +
     "the job with fromStart and resumeFlow: --from-start --resume-flow",

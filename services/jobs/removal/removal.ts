@@ -273,10 +273,9 @@ export class Removal {
       }
       if (starts.length < starting.length) warnings.push("startsForeign");
       if (starting.length < freed.length || freesUncreated) warnings.push("startsLater");
-      for (const { jobs, hasMore } of followers[at] ?? []) {
+      for (const { jobs } of followers[at] ?? []) {
         const next = await plan.firstToStay(jobs);
         if (next?.isVisible) starts.push(next.id);
-        if (next || hasMore) warnings.push("freesKeys");
       }
       forecasts.set(step, { starts, warnings });
     }

@@ -18,8 +18,6 @@ export const REMOVAL_WARNINGS = {
     "longer wait for it. To cancel them with it, use a bulk cancellation with its id and " +
     "cancelDependents (cancel-all --ids ID --cancel-dependents)",
   startsForeign: "this starts dependent jobs outside of your key's namespaces",
-  freesKeys: "this frees ordered or unique keys: if a job stays that waits for such a key, it " +
-    "starts once nothing else holds it back",
   startsLaterBatch: "this frees slots or keys before it has reached all matching jobs, so some " +
     "of them may start before they are cancelled. To prevent that, pause the queue first",
   wakesParents: "parent jobs get the error of their deleted child. Unless they catch it, they " +

@@ -494,7 +494,6 @@ def test_a_flow_is_resumed_branch_by_branch(
     flow_id = client.submit_flow({"jobs": jobs, "callback": {"name": summarize}})["id"]
     assert states_after("~callback") == "failed failed skipped failed failed completed"
     client.job(f"{flow_id}/a").retry(resume_flow=True)
-    assert "other failed jobs" in caplog.text
     assert states_after("~callback-2") == "completed failed skipped completed skipped completed"
     with pytest.raises(orrery.RefusedError, match="has skipped this job"):
         client.job(f"{flow_id}/refund").retry(resume_flow=True)

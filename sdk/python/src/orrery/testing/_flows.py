@@ -165,13 +165,10 @@ class Flow:
             one.ended_parents = 0
         self._follow(node, job)
         self._pass_on([one for one in nodes if one.state not in ("waiting", "active")])
-        warnings = [
+        return [
             f"{name} has already started after the failure, and is neither taken back nor repeated"
             for name in started
         ]
-        if any(one.state in _FAILED for one in nodes):
-            warnings.append(f"the flow {self.id} has other failed jobs, which stay as they are")
-        return warnings
 
     def _summary(self) -> dict[str, Any]:
         counts = Counter(node.state for node in self._nodes.values())

@@ -1,23 +1,20 @@
 /**
- * WeightWarnings: says in the node's log when a queue doesn't get what its weight seems to promise.
+ * HeldSlots: says in the node's log when a lighter queue's jobs hold the slots that a heavier one waits for.
  *
  * Intuition: a node sees only its own part of the running jobs, so it goes by the store's counts. It reads them only
- * while it has attempts, and a queue has a weight. Each warning is logged once for each queue.
+ * while it has attempts, and a queue has a weight. Each queue is named once.
  * @module
  */
 import type { JobState, JobStateName } from "../../actors/job/state.ts";
 import { hasAnyRate } from "../../actors/limiter/limits.ts";
 import { OWN_PREFIX } from "../../actors/queue/namespaces.ts";
-import { limitedWeightWarning } from "../../actors/queue/weight.ts";
 import type { Slots } from "../../dispatch/slots.ts";
 import { type JobKind, takes } from "../../dispatch/workers/protocol.ts";
 import type { WorkerRegistry } from "../../dispatch/workers/registry_driver.ts";
 import { reportIfBug } from "../../runtime/caught_bug.ts";
 import type { Clock } from "../../runtime/clock.ts";
-import type { Nodes } from "../../runtime/cluster/nodes_driver.ts";
 import type { Log } from "../../runtime/telemetry/log.ts";
 import type { QueueSettingsCache } from "./queue_settings_cache.ts";
-import { OwnWorkers } from "./own_workers.ts";
 import type { JobService, QueueSettings } from "./service.ts";
 
 const LOOK_EVERY_MS = 2_000;
@@ -29,11 +26,10 @@ const CROWDING_FACTOR = 3;
 const JOBS_READ = 16;
 const PAIRS_READ_MAX = 4;
 
-export interface WeightWarningsOptions {
+interface HeldSlotsOptions {
   readonly clock: Pick<Clock, "after">;
   readonly log: Log;
-  readonly nodes: Pick<Nodes, "working">;
-  readonly queues: Pick<QueueSettingsCache, "all" | "settings" | "namespaceSlotsOf" | "onChange">;
+  readonly queues: Pick<QueueSettingsCache, "all" | "settings" | "onChange">;
   readonly slots: Pick<Slots, "isIdle">;
   readonly registry: Pick<WorkerRegistry, "get" | "all" | "isPaused">;
   readonly isForWorkers: (job: JobKind) => boolean;
@@ -49,17 +45,14 @@ interface Crowding {
 }
 
 /** Does so while the clock runs. Without weights it sets no timer. */
-export function warnOfWeights(options: WeightWarningsOptions): void {
+export function warnOfHeldSlots(options: HeldSlotsOptions): void {
   const { clock, queues } = options;
-  const [limited, crowded] = [new LimitedWeights(options), new CrowdedQueues(options)];
-  const ownWorkers = new OwnWorkers(options);
+  const crowded = new CrowdedQueues(options);
   let isLooking = false;
   const look = async () => {
     const weighted = queues.all().filter(hasWeight);
-    limited.look(weighted);
     // The session reports an unreachable store, and the next look tries again.
     await crowded.look(weighted).catch(reportIfBug);
-    await ownWorkers.look().catch(reportIfBug);
     isLooking = false;
     lookLater(queues.all());
   };
@@ -72,32 +65,13 @@ export function warnOfWeights(options: WeightWarningsOptions): void {
   lookLater(queues.all());
 }
 
-/** Weights that can't be kept, whether the settings or the other nodes come first. */
-class LimitedWeights {
-  readonly #warned = new Set<string>();
-
-  constructor(private readonly options: WeightWarningsOptions) {}
-
-  look(weighted: readonly QueueSettings[]): void {
-    const { nodes, queues, log } = this.options;
-    const isAlone = nodes.working().length === 0;
-    for (const queue of weighted.filter(({ name }) => !this.#warned.has(name))) {
-      const sharesSlots = queues.namespaceSlotsOf(queue.name).length > 0;
-      const warning = limitedWeightWarning(queue, { sharesSlots, isAlone });
-      if (warning === undefined) continue;
-      this.#warned.add(queue.name);
-      log("warn", warning, { event: "queue.weight-limited", queue: queue.name });
-    }
-  }
-}
-
 /** Lighter queues whose jobs hold the slots that a heavier one waits for. */
 class CrowdedQueues {
   readonly #warned = new Set<string>();
   /** For each pair of queues, the looks in a row that have found it since its jobs were last read. */
   #looks = new Map<string, number>();
 
-  constructor(private readonly options: WeightWarningsOptions) {}
+  constructor(private readonly options: HeldSlotsOptions) {}
 
   async look(weighted: readonly QueueSettings[]): Promise<void> {
     const found = this.options.slots.isIdle ? [] : await this.#crowdings(weighted);
@@ -118,7 +92,7 @@ class CrowdedQueues {
     const { jobs, queues } = this.options;
     const counts = await jobs.counts();
     const countOf = (queue: string, state: JobStateName) => counts.get(queue)?.get(state) ?? 0;
-    // While no slot is free, nothing asks whether a rate would allow a start. `LimitedWeights` names such queues.
+    // While no slot is free, nothing asks whether a rate would allow a start.
     const waiting = weighted.filter((one) => !hasAnyRate(one) && countOf(one.name, "pending") > 0);
     return [...counts.keys()].flatMap((name) => {
       const held = countOf(name, "running");
