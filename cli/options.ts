@@ -66,6 +66,7 @@ export const OPTIONS = {
   "wait": text("5s", "debounce delay: run after this long without a new submission"),
   "max-wait": text("1m", "maximum total delay when debouncing"),
   "throttle": text("KEY", "run at most one job with this key per --every interval"),
+  "shared": flag("let other handlers share the key of --unique, --debounce or --throttle"),
   "from-start": flag("discard saved steps and checkpoints; also reruns completed jobs"),
   "from-step": text("NAME", "run this step or child again, and what came after it"),
   "from-turn": text("N", "with --from-step: the Nth use of a repeated name; default: 1"),

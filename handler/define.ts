@@ -179,7 +179,12 @@ export interface SubmitOptions extends Omit<JobOptions, "expires"> {
   /** An id of your own. If a job with that id exists, none is created, and the submitting job's log says so. */
   readonly id?: string;
   /** No job is created while another one holds the key; the submitting job's log says so. */
-  readonly unique?: { readonly key: string; readonly window?: DurationLike };
+  readonly unique?: {
+    readonly key: string;
+    readonly window?: DurationLike;
+    /** A job of another handler may hold the key too. Otherwise the submitted job then fails. */
+    readonly shared?: boolean;
+  };
 }
 
 /**

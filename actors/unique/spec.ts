@@ -13,7 +13,12 @@ export interface KeySignal {
 }
 
 /** The key that a submission shares, and the rule for it. Keys of different modes are independent. */
-export type DedupRule =
+export type DedupRule = ModeRule & {
+  /** A job of another handler may stand for this one, or be replaced by it. */
+  readonly shared?: true;
+};
+
+type ModeRule =
   | {
     readonly mode: "unique";
     readonly key: string;

@@ -45,7 +45,7 @@ export const JOB_COMMANDS: Commands = {
       ...ITEM_OPTIONS,
       ...["idempotency-key", "follow"] as const,
       ...["unique", "window", "on-conflict", "debounce", "wait", "max-wait"] as const,
-      ...["throttle", "every", "signal", "body"] as const,
+      ...["throttle", "every", "shared", "signal", "body"] as const,
     ],
     meanings: JOB_MEANINGS,
     examples: [

@@ -90,9 +90,10 @@ function sharedKey(values: Values): Record<string, unknown> {
   const { unique, window, debounce, wait, throttle, every } = values;
   const onConflict = values["on-conflict"];
   const maxWait = values["max-wait"];
+  const shared = values.shared || undefined;
   return {
-    ...(unique !== undefined && { unique: given({ key: unique, window, onConflict }) }),
-    ...(debounce !== undefined && { debounce: given({ key: debounce, wait, maxWait }) }),
-    ...(throttle !== undefined && { throttle: given({ key: throttle, every }) }),
+    ...(unique !== undefined && { unique: given({ key: unique, window, onConflict, shared }) }),
+    ...(debounce !== undefined && { debounce: given({ key: debounce, wait, maxWait, shared }) }),
+    ...(throttle !== undefined && { throttle: given({ key: throttle, every, shared }) }),
   };
 }

@@ -26,7 +26,7 @@ import { jobOptionsShape, namedTexts, withDefaults } from "./job_options.ts";
 import { collectOf, NO_CANCEL_AFTER_RULE } from "./collect_request.ts";
 import { checkRerun, rerunShape } from "./rerun_request.ts";
 import { checkSignal, signalOption } from "./signal_request.ts";
-import { inheritingByDefault } from "./inherited_retry.ts";
+import { inheritingByDefault, isOfBullmq } from "./inherited_retry.ts";
 
 /** Said of both. */
 export const EITHER_TIME_RULE = "runAt and delay can't be used together";
@@ -51,6 +51,11 @@ export const sharedKey = z.string(KEY_RULE).min(1, KEY_RULE).max(SHARED_KEY_CHAR
   .meta({ examples: ["invoice-7"] });
 
 const CONFLICT_RULE = "must be reject, keep, replace or queue-one";
+
+const shared = z.boolean().optional().meta({
+  description: "A job of another handler may stand for this one, or be replaced by it. " +
+    "Otherwise such a submission gets 409.",
+});
 
 /** The fields of a job request; at most one of them is given, but for `signal` beside `unique`. */
 export const dedupShape = {
@@ -80,6 +85,7 @@ export const dedupShape = {
       description:
         "With keep: each submission begins the window again; with ifDelayed, each new job.",
     }),
+    shared,
   }).optional().meta({ description: "Allows only one unfinished job with this key." }),
   signal: signalOption,
   debounce: z.strictObject({
@@ -87,10 +93,11 @@ export const dedupShape = {
     wait: duration({ minMs: 1 }),
     maxWait: duration({ minMs: 1 }).optional()
       .meta({ description: "The maximum total delay, measured from the first submission." }),
+    shared,
   }).optional().meta({
     description: "Runs only the last submission with this key, after `wait` without a new one.",
   }),
-  throttle: z.strictObject({ key: sharedKey, every: duration({ minMs: 1 }) }).optional()
+  throttle: z.strictObject({ key: sharedKey, every: duration({ minMs: 1 }), shared }).optional()
     .meta({
       description:
         "One run per period: the first submission runs immediately, and the last at the end of " +
@@ -193,17 +200,23 @@ function checkDedup(
 }
 
 /** The gate that a validated request asks for; null: none. */
-export function dedupRuleOf({ unique, debounce, throttle }: DedupRequest): DedupRule | null {
+export function dedupRuleOf(
+  { unique, debounce, throttle, metadata }: DedupRequest & { readonly metadata?: unknown },
+): DedupRule | null {
+  const asked = unique ?? debounce ?? throttle;
+  if (asked === undefined) return null;
+  // In BullMQ, an id deduplicates the jobs of a queue, whatever their names.
+  const sharing = (asked.shared ?? isOfBullmq(metadata)) && { shared: true } as const;
   if (unique !== undefined) {
-    const { key, window: windowMs = null, onConflict = "reject", ...exceptions } = unique;
-    return { mode: "unique", key, windowMs, onConflict, ...given(exceptions) };
+    const { key, window: windowMs = null, onConflict = "reject", shared: _, ...exceptions } =
+      unique;
+    return { mode: "unique", key, windowMs, onConflict, ...given(exceptions), ...sharing };
   }
   if (debounce !== undefined) {
     const { key, wait, maxWait } = debounce;
-    return { mode: "debounce", key, waitMs: wait, maxWaitMs: maxWait ?? null };
+    return { mode: "debounce", key, waitMs: wait, maxWaitMs: maxWait ?? null, ...sharing };
   }
-  if (throttle === undefined) return null;
-  return { mode: "throttle", key: throttle.key, everyMs: throttle.every };
+  return { mode: "throttle", key: asked.key, everyMs: throttle!.every, ...sharing };
 }
 
 /** A validated request: durations and moments are ms. */

@@ -47,8 +47,9 @@ export const bulkResponseSchema = z.strictObject({
     title: z.string(),
     detail: z.string(),
     errors: fieldErrorsSchema,
-    takenBy: z.literal("others").optional().meta({
-      description: "Set on a 409 if the id is in use by something other than one of your jobs.",
+    takenBy: z.enum(["others", "handler"]).optional().meta({
+      description: "Set on a 409. others: the id is in use by something other than one of your " +
+        "jobs. handler: a job of another handler has the key.",
     }),
     repeatable: z.literal(false).optional().meta({
       description: "Set on a 504 if the job may have run and been deleted; see `Retry-Age`.",

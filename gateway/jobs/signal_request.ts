@@ -39,7 +39,7 @@ const JOB_TERMS = {
 
 type Beside = { readonly [Name in keyof typeof JOB_TERMS | "id"]?: unknown } & {
   readonly unique?:
-    | { readonly [Name in typeof OTHER_RULES[number] | "onConflict"]?: unknown }
+    | { readonly [Name in typeof OTHER_RULES[number] | "onConflict" | "shared"]?: unknown }
     | undefined;
 };
 
@@ -63,6 +63,9 @@ export function checkSignal(
     if (request[name as keyof Beside] === undefined) continue;
     const why = "it would apply to a whole job with the signals of others, and not to this one";
     refuse(name, `can't be used with signal, because ${why}. ${advice}`);
+  }
+  if (unique.shared) {
+    refuse("unique", "shared can't be used with signal, which is for one handler: remove it");
   }
   const { onConflict = "keep" } = unique;
   const other = onConflict === "keep"

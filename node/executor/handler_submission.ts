@@ -59,7 +59,7 @@ const submissionSchema = z.strictObject({
   delay: duration().optional(),
   id: jobId.optional(),
   key: z.string().min(1, KEY_RULE).max(SHARED_KEY_CHARS_MAX, KEY_RULE).optional(),
-  unique: dedupShape.unique.unwrap().pick({ key: true, window: true }).optional(),
+  unique: dedupShape.unique.unwrap().pick({ key: true, window: true, shared: true }).optional(),
   signal: z.never(SIGNAL_FROM_JOB_RULE).optional(),
   debounce: notByHandlers,
   throttle: notByHandlers,
@@ -186,7 +186,13 @@ function naming(
   if (why !== null) throw refusal([{ path: "id", message: why }]);
   if (unique !== undefined) {
     const { window: windowMs = null } = unique;
-    const gate: DedupRule = { mode: "unique", key: unique.key, windowMs, onConflict: "keep" };
+    const gate: DedupRule = {
+      mode: "unique",
+      key: unique.key,
+      windowMs,
+      onConflict: "keep",
+      ...(unique.shared && { shared: true }),
+    };
     const asked = { kind: "gated", gate } as const;
     const { namespaces } = origin.submitter;
     const { gate: own } = namespaces === undefined ? asked : namespaceKey(asked, [queue]); // (submit.HS1)

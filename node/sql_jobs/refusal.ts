@@ -1,5 +1,5 @@
 /**
- * Refusal: the failed job that stands for a call of `orrery.submit` which the API would have refused.
+ * Refusal: the failed job that stands for a call of `orrery.submit` or `ctx.submit` which the API would have refused.
  * @module
  */
 import { draftOfState, newJob } from "../../actors/job/codec.ts";
@@ -52,7 +52,9 @@ export async function insertRefused(
     const { state, carries } = events.withMessages(unchanged(after), event);
     if ((await system.create({ ...draftOfState(state, id), receipt })).kind === "exists") continue;
     events.publish([event]);
-    log("warn", `a job from SQL was refused: ${why}`, { event: "sql.refused", job: id });
+    if (spec.submittedBy === undefined) {
+      log("warn", `a job from SQL was refused: ${why}`, { event: "sql.refused", job: id });
+    }
     // An insert carries nothing else, so its alerts and webhook events follow in a second commit.
     await allOf((carries?.inserts ?? []).map((entry) => system.create(entry)));
     return true;

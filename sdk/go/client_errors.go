@@ -16,7 +16,7 @@ type RefusedError struct {
 	Detail  string       `json:"detail"`
 	Fields  []FieldError `json:"errors"`  // the invalid fields of the request
 	ID      string       `json:"id"`      // with a 409: the job that has the id or the unique key
-	TakenBy string       `json:"takenBy"` // with a 409: "others" if that job belongs to another team
+	TakenBy string       `json:"takenBy"` // with a 409: "others" if that job belongs to another team, "handler" if to another job type
 
 	// Repeatable is false with a 504 if the job may have run and been deleted, so that repeating the
 	// request can't settle its outcome. Otherwise it is nil.

@@ -96,6 +96,7 @@ type Unique struct {
 	Key        string
 	Window     time.Duration // keeps the key for this long instead of until the job finishes
 	OnConflict string        // OnConflictReject (default), or another OnConflict constant
+	Shared     bool          // a job of another type may stand for this one, or be replaced by it; otherwise that is refused
 }
 
 // Debounce runs the last submission of a key once none has come for Wait.
@@ -103,12 +104,14 @@ type Debounce struct {
 	Key     string
 	Wait    time.Duration
 	MaxWait time.Duration
+	Shared  bool // as in [Unique]
 }
 
 // Throttle starts at most one job of a key per period.
 type Throttle struct {
-	Key   string
-	Every time.Duration
+	Key    string
+	Every  time.Duration
+	Shared bool // as in [Unique]
 }
 
 // Schedule submits a job at every time that its rule names. Set one of Cron, Every and RRule.
@@ -174,6 +177,7 @@ func (o SubmitOptions) fields() object {
 		unique := object{"key": o.Unique.Key}
 		set(unique, "window", millis(o.Unique.Window))
 		set(unique, "onConflict", o.Unique.OnConflict)
+		set(unique, "shared", o.Unique.Shared)
 		fields["unique"] = unique
 	}
 	if o.Signal != nil {
@@ -182,10 +186,13 @@ func (o SubmitOptions) fields() object {
 	if o.Debounce != nil {
 		debounce := object{"key": o.Debounce.Key, "wait": millis(o.Debounce.Wait)}
 		set(debounce, "maxWait", millis(o.Debounce.MaxWait))
+		set(debounce, "shared", o.Debounce.Shared)
 		fields["debounce"] = debounce
 	}
 	if o.Throttle != nil {
-		fields["throttle"] = object{"key": o.Throttle.Key, "every": millis(o.Throttle.Every)}
+		throttle := object{"key": o.Throttle.Key, "every": millis(o.Throttle.Every)}
+		set(throttle, "shared", o.Throttle.Shared)
+		fields["throttle"] = throttle
 	}
 	if o.Collect != nil {
 		fields["collect"] = o.Collect.value()

@@ -45,6 +45,7 @@ export const JOB_FIELDS = {
   "unique.ifRunning": "text",
   "unique.ifFailed": "text",
   "unique.extend": "json",
+  "unique.shared": "json",
   "signal": "json",
   "signal.name": "text",
   "signal.body": "json",
@@ -52,9 +53,11 @@ export const JOB_FIELDS = {
   "debounce.key": "text",
   "debounce.wait": "text",
   "debounce.maxWait": "text",
+  "debounce.shared": "json",
   "throttle": "json",
   "throttle.key": "text",
   "throttle.every": "text",
+  "throttle.shared": "json",
   "schedule": "json",
 } as const;
 

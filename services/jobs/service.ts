@@ -129,7 +129,13 @@ export type SubmitOutcome =
     readonly warning?: string;
   }
   /** Another job has the key. */
-  | { readonly kind: "key-held"; readonly id: string; readonly why: string };
+  | {
+    readonly kind: "key-held";
+    readonly id: string;
+    readonly why: string;
+    /** That job is of another handler, and this option of the submission doesn't say `shared`. */
+    readonly unshared?: DedupRule["mode"];
+  };
 
 /** A signal for a job. */
 export interface SignalRequest extends Pick<RequestedBy, "onBehalfOf"> {

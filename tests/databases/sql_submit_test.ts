@@ -251,6 +251,17 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     await untilLogged(scene, first, `${await app.submit(call)} from SQL was not created`);
     const { body } = await client.get<{ jobs: Job[] }>("/jobs?queue=one");
     assert.deepEqual(body.jobs.map(({ id }) => id), [first]);
+    const other = (more = "") =>
+      app.submit(`'other', queue => 'one', options => '{"unique": {"key": "ü"${more}}}'`);
+    await untilLogged(scene, first, `${await other(', "shared": true')} from SQL was not created`);
+    const refused = await other();
+    await eventually(
+      async () => (await client.get(`/job/${refused}`)).status === 200 || undefined,
+      {
+        what: "the refused job",
+      },
+    );
+    assert.match(`${(await client.job(refused)).error?.message}`, /a job of nobody has this key/);
   },
 
   async "with queue-one, one job follows the running holder of the key"(scene) {
@@ -263,7 +274,7 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     await client.reach(holder.id, "running");
     const submit = (payload: number, onConflict = "queue-one") =>
       app.submit(
-        `'echo', '${payload}', options => '{"unique": {"key": "chain", "onConflict": "${onConflict}"}}'`,
+        `'echo', '${payload}', options => '{"unique": {"key": "chain", "onConflict": "${onConflict}", "shared": true}}'`,
       );
     await assert.rejects(submit(0, "replace"), /must be keep or queue-one/);
     const next = await submit(1);

@@ -3,16 +3,15 @@
  * @module
  */
 import type { Submission, SubmitOutcome } from "../../../services/jobs/service.ts";
-import { outcomeWarnings } from "../../../services/jobs/submit/other_handler.ts";
 import { ONLY_REPEATED } from "../../../services/jobs/submit/repeated_signal.ts";
 
 /** `others` are about what was asked for. */
 export function answerWarnings(
   { isRepetition }: Submission,
   outcome: SubmitOutcome,
-  others?: readonly string[],
+  others: readonly string[] = [],
 ): readonly string[] {
-  const warnings = outcomeWarnings(outcome, others);
+  const warnings = "warning" in outcome ? [...others, outcome.warning] : others;
   // A client that repeats a signal by itself expects to find the earlier try.
   return isRepetition ? warnings.filter((one) => one !== ONLY_REPEATED) : warnings;
 }

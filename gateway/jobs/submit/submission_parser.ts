@@ -189,7 +189,10 @@ export function submissionProblem(
         ? conflict("id", "a job with this id exists", { id })
         : conflict("id", `${id} ${outcome.why}`, { id, takenBy: "others" });
     case "key-held":
-      return conflict("unique.key", `${outcome.why}: ${id}`, { id });
+      // Without `takenBy`, clients would take that job for this one.
+      return outcome.unshared === undefined
+        ? conflict("unique.key", `${outcome.why}: ${id}`, { id })
+        : conflict(`${outcome.unshared}.key`, outcome.why, { id, takenBy: "handler" });
   }
 }
 

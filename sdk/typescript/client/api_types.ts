@@ -2707,6 +2707,8 @@ export interface components {
                 readonly ifFailed?: "keep";
                 /** @description With keep: each submission begins the window again; with ifDelayed, each new job. */
                 readonly extend?: boolean;
+                /** @description A job of another handler may stand for this one, or be replaced by it. Otherwise such a submission gets 409. */
+                readonly shared?: boolean;
             };
             /** @description With `unique.key`: sends this signal to the key's job, which is created if there is none. If that job completes without reading it, a new job gets it. */
             readonly signal?: {
@@ -2723,6 +2725,8 @@ export interface components {
                 readonly wait: number | string;
                 /** @description The maximum total delay, measured from the first submission. */
                 readonly maxWait?: number | string;
+                /** @description A job of another handler may stand for this one, or be replaced by it. Otherwise such a submission gets 409. */
+                readonly shared?: boolean;
             };
             /** @description One run per period: the first submission runs immediately, and the last at the end of the period. */
             readonly throttle?: {
@@ -2730,6 +2734,8 @@ export interface components {
                 readonly key: string;
                 /** @description ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 315619200000 ms. */
                 readonly every: number | string;
+                /** @description A job of another handler may stand for this one, or be replaced by it. Otherwise such a submission gets 409. */
+                readonly shared?: boolean;
             };
             /** @description Creates a recurring schedule for this job, using `id` as the schedule's id. */
             readonly schedule?: components["schemas"]["ScheduleTiming"];
@@ -2883,10 +2889,10 @@ export interface components {
                     readonly choices?: readonly string[];
                 }[];
                 /**
-                 * @description Set on a 409 if the id is in use by something other than one of your jobs.
-                 * @constant
+                 * @description Set on a 409. others: the id is in use by something other than one of your jobs. handler: a job of another handler has the key.
+                 * @enum {string}
                  */
-                readonly takenBy?: "others";
+                readonly takenBy?: "others" | "handler";
                 /**
                  * @description Set on a 504 if the job may have run and been deleted; see `Retry-Age`.
                  * @constant

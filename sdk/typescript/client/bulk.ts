@@ -38,7 +38,7 @@ export interface BulkItem {
 export type ItemProblem =
   & Pick<ProblemDocument, "status" | "title" | "detail" | "errors" | "repeatable">
   /** Of a 409: the id is not that of a job of yours. */
-  & { readonly takenBy?: "others" };
+  & { readonly takenBy?: "others" | "handler" };
 
 /** What became of one job: taken, refused, or `exists`: a job of ours has its id, perhaps by an earlier attempt of this call. */
 export type BulkItemOutcome =

@@ -9,6 +9,7 @@
  * durable.
  * submit.U4. A holder that has come to another team's queue holds the key no more: it is neither replaced nor shown
  * (ownership.J20).
+ * submit.U9. No job stands for, or is replaced by, a submission for another handler, unless that says `shared`.
  * @module
  */
 import type { DedupRule } from "../../../actors/unique/spec.ts";
@@ -17,7 +18,6 @@ import { isOvertaken } from "../../../actors/job/call_order.ts";
 import { decodeJob, JOB_KIND, newJob } from "../../../actors/job/codec.ts";
 import type { JobMessage, JobReply } from "../../../actors/job/messages.ts";
 import type { JobSpec } from "../../../actors/job/spec.ts";
-import type { JobState } from "../../../actors/job/state.ts";
 import { decide, type DedupDecision } from "../../../actors/unique/dedup_rule.ts";
 import type { AskOutcome } from "../../../runtime/actor/behaviour.ts";
 import { Fault, unreachable } from "../../../runtime/fault.ts";
@@ -49,7 +49,6 @@ import {
   readSharedKey,
   type SharedKeyState,
 } from "./shared_key.ts";
-import { otherHandler } from "./other_handler.ts";
 import { admitNamed, type OwnId } from "./named_admission.ts";
 import { isNamedAfterKey, sharedKeyHash } from "../../../actors/unique/names_driver.ts";
 
@@ -145,9 +144,19 @@ async function trySubmit(
   const known = tried && await outcomeOfOtherTry(deps, gated, { tried, found, state: job });
   if (known) return known;
   const nowMs = deps.clock.wallMs();
-  const verdict: DedupDecision = job !== null && isOvertaken(spec, job.spec)
+  const decided: DedupDecision = job !== null && isOvertaken(spec, job.spec)
     ? { kind: "keep" }
     : decide(gate, { holder: found.holder, job }, { nowMs, runAtMs: spec.runAtMs });
+  // A paused job is not about to start.
+  const verdict: DedupDecision = decided.kind === "wait" && job !== null && found.holder !== null &&
+      (deps.queues.isPaused(job.spec.queue) || deps.queues.pauses.over(job.spec))
+    ? { kind: "merge", dueAtMs: found.holder.dueAtMs }
+    : decided;
+  if (job !== null && job.spec.name !== spec.name && !gate.shared && leavesOneJob(verdict)) {
+    const why = `a job of ${job.spec.name} has this key, so only one of it and ${spec.name} ` +
+      `would run. Put the handler's name into the key, or add ${gate.mode}.shared: true`;
+    return { kind: "key-held", id: found.job!.id, why, unshared: gate.mode }; // (submit.U9)
+  }
   switch (verdict.kind) {
     case "admit": {
       const outcome = await createWithinQuota(deps.quotas, {
@@ -169,15 +178,8 @@ async function trySubmit(
     }
     case "merge":
       if (job !== null) await reserveChange(deps.quotas, { before: job.spec, after: spec });
-      return await merge(deps, gated, { found, job, dueAtMs: verdict.dueAtMs });
+      return await merge(deps, gated, { found, dueAtMs: verdict.dueAtMs });
     case "wait":
-      // A paused job is not about to start.
-      if (
-        job !== null && found.holder !== null &&
-        (deps.queues.isPaused(job.spec.queue) || deps.queues.pauses.over(job.spec))
-      ) {
-        return await merge(deps, gated, { found, job, dueAtMs: found.holder.dueAtMs });
-      }
       return "starting";
     case "keep": {
       if (verdict.extended) {
@@ -188,17 +190,21 @@ async function trySubmit(
       }
       const record = found.job && recordOf(found.job, { nowMs, queues: deps.queues });
       if (!record) return "outrun";
-      const warning = [
-        gate.mode === "unique" && job && whyKeptInVain(job, nowMs),
-        otherHandler(record.job.spec, spec, "kept").warning,
-      ].filter(Boolean).join(". Also, ");
-      return { kind: "kept", record, ...warning !== "" && { warning } };
+      const warning = gate.mode === "unique" && job && whyKeptInVain(job, nowMs);
+      return { kind: "kept", record, ...warning && { warning } };
     }
     case "refuse":
       return { kind: "key-held", id: found.holder?.jobId ?? "", why: verdict.why };
     default:
       return unreachable(verdict);
   }
+}
+
+/** Tells whether only one of the submission and the key's job would run. */
+function leavesOneJob(verdict: DedupDecision): boolean {
+  return verdict.kind === "admit"
+    ? verdict.displaces === true
+    : verdict.kind === "keep" || verdict.kind === "merge";
 }
 
 /** A job of its own, in the place of the holder that was read. */
@@ -250,11 +256,7 @@ function admittedRecord(
 async function merge(
   { system, clock, queues, areAccepted }: SubmissionDeps,
   { gate, spec, hash, onBehalfOf, tried }: DedupSubmission,
-  { found, job, dueAtMs }: {
-    readonly found: SharedKeyState;
-    readonly job: JobState | null;
-    readonly dueAtMs: number;
-  },
+  { found, dueAtMs }: { readonly found: SharedKeyState; readonly dueAtMs: number },
 ): Promise<SubmitAttempt> {
   if (found.holder === null) return "outrun";
   const ref = system.ref<JobMessage, JobReply>(JOB_KIND, actorId(found.holder.jobId));
@@ -276,10 +278,7 @@ async function merge(
   if (outcome.kind !== "replied") return unreplied(outcome.kind);
   if (outcome.reply.kind !== "done") return "outrun";
   const record = recordOf(outcome.snapshot, { nowMs: clock.wallMs(), queues });
-  const warned = job && otherHandler(job.spec, spec, "merged");
-  return record === undefined
-    ? "outrun"
-    : { kind: "merged", record, how: MERGED[gate.mode], ...warned };
+  return record === undefined ? "outrun" : { kind: "merged", record, how: MERGED[gate.mode] };
 }
 
 /** A crashed actor is restarted and may be given the message again: no one can say yet, as after a deadline. */

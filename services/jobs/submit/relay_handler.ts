@@ -13,7 +13,6 @@ import { joinKey, joinKeys } from "../../../actors/order/join_driver.ts";
 import { keyIdOf } from "../../../actors/order/turns.ts";
 import { type ActorId, actorId } from "../../../runtime/ids.ts";
 import type { Snapshot } from "../../../runtime/snapshot.ts";
-import { outcomeWarnings } from "./other_handler.ts";
 import { type SubmitAll, submitOne } from "./lists.ts";
 import type { SubmissionDeps } from "./needs.ts";
 import { OrderedSubmissions } from "./ordered_submissions.ts";
@@ -26,13 +25,21 @@ const CLAIMS = { next: (nowMs: number) => actorId(`relay-${nowMs}`) };
 /** How many warnings a node remembers, so that a job with many items doesn't get a line for each. */
 const LOGGED_MAX = 200;
 
-/** The handler; its result says which job there is, and whether it was made for this. */
+/** Which job there is, and whether it was made for this. */
+interface Relayed {
+  readonly id: string;
+  readonly made: boolean;
+  /** Why that job can't stand for the submission, which is to become a failed job. */
+  readonly refusal?: string;
+}
+
+/** The handler. */
 export function relayHandler(
   deps: SubmissionDeps,
-): (ctx: unknown, payload: unknown) => Promise<{ readonly id: string; readonly made: boolean }> {
+): (ctx: unknown, payload: unknown) => Promise<Relayed> {
   const submissions = new OrderedSubmissions();
   const logged = new Set<string>();
-  const make = async (errand: RelayTask) => {
+  const make = async (errand: RelayTask): Promise<Relayed> => {
     if (isItem(errand.spec)) return await collectRelayed(deps, errand, { submissions, logged });
     const earlier = await readIfMade(deps, errand);
     if (earlier !== undefined) {
@@ -43,6 +50,9 @@ export function relayHandler(
     const outcome = await submitRelayed(deps, errand, submissions);
     const id = "record" in outcome ? outcome.record.id : outcome.id;
     const made = outcome.kind === "accepted";
+    if (outcome.kind === "key-held" && outcome.unshared) {
+      return { id, made, refusal: `unique.key: ${outcome.why}` };
+    }
     if (!made) await logExistingJob(deps, errand, { there: id, outcome });
     return { id, made };
   };
@@ -121,7 +131,7 @@ async function logExistingJob(
   { there, outcome }: { readonly there: string; readonly outcome: SubmitOutcome },
 ): Promise<void> {
   const log = (to: ActorId, text: string) => {
-    const lines = [text, ...outcomeWarnings(outcome)]
+    const lines = [text, ..."warning" in outcome ? [outcome.warning] : []]
       .map((line) => `${new Date(clock.wallMs()).toISOString()} ${line}`);
     return system.append({ id: to, stream: LOG_STREAM, lines });
   };

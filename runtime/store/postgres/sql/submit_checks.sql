@@ -83,6 +83,8 @@ begin
     if value not in ('"exponential"', '"fixed"') then perform submit_refuse(path, 'must be exponential or fixed'); end if;
   elsif path = 'unique.key' then
     if not submit_matches(value, '.', 255) then perform submit_refuse(path, 'must be a string of 1 to 255 characters'); end if;
+  elsif path = 'unique.shared' then
+    if jsonb_typeof(value) <> 'boolean' then perform submit_refuse(path, 'must be true or false'); end if;
   elsif path = 'unique.onConflict' then
     if value not in ('"keep"', '"queue-one"') then
       perform submit_refuse(path, 'must be keep or queue-one; the others are only supported by POST /job');

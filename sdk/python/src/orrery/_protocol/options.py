@@ -57,6 +57,8 @@ class Unique(TypedDict, total=False):
     key: str
     window: Duration
     on_conflict: Literal["reject", "keep", "replace", "queue-one"]
+    shared: bool
+    """A job of another handler may stand for this one, or be replaced by it."""
 
 
 class _HasSignalName(TypedDict):
@@ -73,11 +75,16 @@ class Debounce(TypedDict, total=False):
     key: str
     wait: Duration
     max_wait: Duration
+    shared: bool
 
 
-class Throttle(TypedDict):
+class _HasPeriod(TypedDict):
     key: str
     every: Duration
+
+
+class Throttle(_HasPeriod, total=False):
+    shared: bool
 
 
 class Collect(TypedDict, total=False):

@@ -77,11 +77,13 @@ def _deduplicate(jobs: Jobs, job: StoredJob, request: dict[str, Any], payload: s
         if not _has_key(job) or (rule == "queue-one" and not is_untouched):
             return None
         if rule == "keep":
+            _refuse_other_handler(job, request)
             return "kept"
         if rule == "reject" or not is_untouched:
             raise Refusal(409, f"the job {job.id} has this key", "unique.key", id=job.id)
     elif not is_untouched:
         return None
+    _refuse_other_handler(job, request)
     jobs.specify(job, request, payload)
     if "debounce" in request:
         _debounce(job)
@@ -89,6 +91,16 @@ def _deduplicate(jobs: Jobs, job: StoredJob, request: dict[str, Any], payload: s
     if "throttle" in request or due_ms == math.inf:
         job.schedule(max(due_ms, job.due_ms))
     return "throttled" if "throttle" in request else "replaced"
+
+
+def _refuse_other_handler(job: StoredJob, request: dict[str, Any]) -> None:
+    kind = next(one for one in ("unique", "debounce", "throttle") if one in request)
+    if job.request["name"] != request["name"] and not request[kind].get("shared"):
+        why = (
+            f"a job of {job.request['name']} has this key, so only one of it and {request['name']}"
+            f" would run. Put the handler's name into the key, or add {kind}.shared: true"
+        )
+        raise Refusal(409, why, f"{kind}.key", id=job.id, takenBy="handler")
 
 
 def _has_key(job: StoredJob) -> bool:
