@@ -68,7 +68,6 @@ function createRoute(reader: FlowParser, valueBytesMax: number): Route {
       "Retry-Age": RETRY_AGE,
       traceparent: TRACEPARENT,
     },
-    warnsOf: "everything",
     // The reader counts the jobs before it looks at each.
     body: {
       schema: z.unknown(),

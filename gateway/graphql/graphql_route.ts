@@ -41,7 +41,6 @@ export function graphqlRoute({ unexpected, dispatch, valueBytesMax }: GraphqlDep
     method: "POST",
     path: "/graphql",
     access: "known",
-    warnsOf: "fields",
     id: "graphql",
     tag: "operations",
     summary: "Run a GraphQL query, mutation or subscription",

@@ -2,23 +2,17 @@
  * MisplacedFields: `dryRun` and fields of a write's body that were given in its query, where they have no effect.
  *
  * Intuition: lists take their filters in the query, so people try the same with writes. Without such a field a request
- * may do more than was meant, so it is refused. If it can't, or is a submission, it gets a warning instead. A parameter
- * that only repeats the body is no mistake. Messages name fields, but never values, which may be secrets.
+ * would do something else than was meant, so it is refused. A parameter that only repeats the body is no mistake.
+ * Messages name fields, but never values, which may be secrets.
  * @module
  */
 import { z } from "../../deps.ts";
 import { invalid, Problem } from "./problem.ts";
-import { jsonText, withWarnings } from "./reply.ts";
-
-/** What a route gives a warning for, instead of a refusal: the fields of its body, or those and `dryRun`. */
-export type WarnsOf = "fields" | "everything";
 
 /** What the rule needs to know of a route. */
 export interface QueryRules {
   readonly body: z.core.$ZodType | undefined;
   readonly query: z.core.$ZodType | undefined;
-  readonly responses: Readonly<Record<number, { readonly schema?: z.core.$ZodType }>>;
-  readonly warnsOf: WarnsOf | undefined;
 }
 
 interface Parameter {
@@ -29,8 +23,6 @@ interface Parameter {
 }
 
 const DRY_RUN = "dryRun";
-/** These are only read by people. */
-const REMARKS: readonly string[] = ["note", "description"];
 const JOB_LISTS = ["jobs", "submissions"];
 const NO = /^(false|0|no|off)$/i;
 const NO_DRY_RUN = "is not supported: this route has no dry run";
@@ -39,10 +31,9 @@ const NO_DRY_RUN = "is not supported: this route has no dry run";
 export class MisplacedFields {
   readonly #fields: readonly string[];
   readonly #parameters = new Map<string, Parameter>();
-  /** Undefined until a body has been compared. */
-  #differing: Set<string> | undefined;
+  #hasBody = false;
 
-  constructor(private readonly rules: QueryRules, url: string) {
+  constructor(rules: QueryRules, url: string) {
     this.#fields = [...fieldsOf(rules.body), ...jobFieldsOf(rules.body)];
     const declared = fieldsOf(rules.query);
     const known = new Map([DRY_RUN, ...this.#fields].map((field) => [normalized(field), field]));
@@ -59,73 +50,35 @@ export class MisplacedFields {
     }
   }
 
-  /** Takes the body as it was sent, or each item of a list. */
-  compare(body: unknown): void {
-    this.#differing ??= new Set();
-    for (const field of this.#missingIn(body)) this.#differing.add(field);
-  }
-
-  /** Null: the request may go on. */
-  refusal(): Problem | null {
-    const { warnsOf } = this.rules;
-    if (warnsOf === "everything") return null;
-    const errors = this.#misplaced()
-      .filter((field) => warnsOf === "fields" ? field === DRY_RUN : !REMARKS.includes(field))
+  /** Takes the body as it was sent. Null: the request may go on. */
+  refusal(body: unknown = {}): Problem | null {
+    this.#hasBody = true;
+    const errors = this.#missingIn(body)
       .map((path) => ({ path, message: `${this.#advice(path)}; nothing was changed` }));
-    if (errors.length === 0) return null;
-    this.#differing = new Set();
-    return invalid(errors);
+    return errors.length === 0 ? null : invalid(errors);
   }
 
-  /** `problem` with the advice, if a misplaced field may be its cause. */
+  /** `problem` with the advice, if it is about a body that couldn't be read, and whose fields may be in the query. */
   explain(problem: Problem): Problem {
-    if (problem.status !== 400 && problem.status !== 415) return problem;
-    const detail = [problem.detail, ...this.#warnings()].join("; ");
-    return new Problem(problem.kind, detail, problem.more);
-  }
-
-  /** `response` with further `warnings`, if its schema has them. */
-  async warnInBody(response: Response): Promise<Response> {
-    const [warnings, { status, headers }] = [this.#warnings(), response];
-    const takesThem = headers.get("content-type") === "application/json" &&
-      fieldsOf(this.rules.responses[status]?.schema).includes("warnings");
-    if (warnings.length === 0 || !takesThem) return response;
-    // The text is edited, because parsing it would round the numbers of payloads.
-    const text = await response.text();
-    const { warnings: earlier = [] } = JSON.parse(text) as { warnings?: string[] };
-    const end = withWarnings("}", earlier);
-    const rest = text.endsWith(end) ? `${text.slice(0, -end.length)}}` : text;
-    const all = withWarnings(rest, [...earlier, ...warnings]);
-    return jsonText(all, { status, headers: Object.fromEntries(headers) });
-  }
-
-  /** Adds a `Warning` header for each field, which any response can have. */
-  warnInHeaders(response: Response): Response {
-    for (const text of this.#warnings()) response.headers.append("warning", `299 - "${text}"`);
-    return response;
-  }
-
-  #warnings(): string[] {
-    return this.#misplaced().map((field) => `${field} ${this.#advice(field)}, so it was ignored`);
+    if (this.#hasBody || problem.status !== 400 && problem.status !== 415) return problem;
+    const advice = this.#missingIn({}).map((field) => `${field} ${this.#advice(field)}`);
+    return new Problem(problem.kind, [problem.detail, ...advice].join("; "), problem.more);
   }
 
   #advice(field: string): string {
     return this.#fields.includes(field) ? "belongs in the JSON body, not in the query" : NO_DRY_RUN;
   }
 
-  #misplaced(): string[] {
-    return [...this.#differing ?? new Set(this.#missingIn({}))];
-  }
-
   #missingIn(body: unknown): string[] {
     const jobs = jobsIn(body);
-    return [...this.#parameters.values()].filter(({ field, path, texts }) => {
+    const missing = [...this.#parameters.values()].filter(({ field, path, texts }) => {
       const isIn = (holder: unknown) => {
         const value = [field, ...path].reduce(memberOf, holder);
         return repeats(texts, field === DRY_RUN ? value ?? false : value);
       };
       return !isIn(body) && !(jobs.length > 0 && jobs.every(isIn));
-    }).map(({ field }) => field);
+    });
+    return [...new Set(missing.map(({ field }) => field))];
   }
 }
 

@@ -36,8 +36,8 @@ Deno.test("no writing route of the OpenAPI document silently ignores dryRun or a
       for (const field of new Set(["dryRun", ...fieldsOf(schema ?? {})])) {
         if (parameters.some((one) => one.in === "query" && one.name === field)) continue;
         const line = `${method.toUpperCase()} ${path.replace(/\{\w+\}/g, "a")}?${field}=true`;
-        const { status, json, headers } = await ask(line, { body: schema && {} });
-        const said = status === 400 ? json["detail"] : headers.get("warning");
+        const { status, json } = await ask(line, { body: schema && {} });
+        const said = status === 400 && json["detail"];
         if (!new RegExp(`${field}\\b.*(JSON body|no dry run)`).test(`${said}`)) silent.push(line);
         tried++;
       }
@@ -75,10 +75,12 @@ Deno.test("a request that would change more than was meant is refused, and chang
   assert.equal((await ask("GET /job/a")).json["state"], "pending");
 });
 
-Deno.test("a submission stays accepted, with a warning beside its others", async () => {
+Deno.test("a submission with a field in its query is refused, and creates nothing", async () => {
   const { ask } = setup();
   const cases: [string, string, unknown][] = [
     ["/job", "delay", JOB],
+    ["/job", "dryRun", JOB],
+    ["/jobs", "dryRun", [JOB]],
     ["/jobs", "queue", [{ ...JOB, queue: "secret" }, JOB]],
     ["/jobs/batch", "delay", { submissions: [{ job: JOB }] }],
     ["/flow", "onFailure", { jobs: [{ job: JOB }] }],
@@ -87,23 +89,19 @@ Deno.test("a submission stays accepted, with a warning beside its others", async
   ];
   for (const [path, field, body] of cases) {
     const { status, json } = await ask(`POST ${path}?${field}=secret`, { body });
-    assert.ok(status < 300, path);
-    assert.deepEqual(json["warnings"], [
-      `${field} belongs in the JSON body, not in the query, so it was ignored`,
-    ]);
+    assert.equal(status, 400, path);
+    assert.match(`${json["detail"]}`, new RegExp(`^${field}: .*(JSON body|no dry run).*changed$`));
   }
-  const body = '{"name":"mail","timeout":30,"payload":{"warnings":[12.50]}}';
-  const { text, json, headers } = await ask("POST /job?dryRun=true", { body });
-  assert.match(`${json["warnings"]}`, /^timeout.*,dryRun .*no dry run, so it was ignored$/);
-  assert.ok(text.includes('{"warnings":[12.50]}') && headers.has("location"), text);
+  for (const list of ["jobs", "flows", "schedules"]) {
+    assert.deepEqual((await ask(`GET /${list}`)).json[list], []);
+  }
 });
 
-Deno.test("a note in the query doesn't prevent a pause", async () => {
+Deno.test("a note in the query is refused like any other field", async () => {
   const { ask } = setup();
   await ask("PUT /schedule/s", { body: { every: "1h", job: JOB } });
   const { json } = await ask("POST /schedule/s/pause?note=incident");
-  assert.equal(json["state"], "paused");
-  assert.match(`${json["warnings"]}`, /^note belongs in the JSON body/);
+  assert.match(`${json["detail"]}`, /^note: belongs in the JSON body/);
 });
 
 Deno.test("a query that repeats the body, or is about something else, changes nothing", async () => {
@@ -114,12 +112,12 @@ Deno.test("a query that repeats the body, or is about something else, changes no
     ['POST /job?payload={"a": 1}', { ...JOB, payload: { a: 1 } }],
     ["DELETE /job/a?dryRun=0&reason=late", "not JSON"],
     ["PUT /schedule/s?name=mail", { every: "1h", job: JOB }],
-    ["POST /jobs?name=mail", [JOB, JOB]],
+    ["POST /jobs/batch?name=mail", { submissions: [{ job: JOB }, { job: JOB }] }],
     ["POST /jobs/cancel?dryRun=True&ids=c&ids=b", { dryRun: true, ids: ["b", "c"] }],
     ["POST /jobs/cancel?dryRun=false&tag=&constructor=1", { queue: "none" }],
   ];
   for (const [line, body] of cases) {
-    const { status, text, headers } = await ask(line.replace(": ", ":%20"), { body });
-    assert.ok(status < 300 && !headers.has("warning") && !text.includes("warnings"), line + text);
+    const { status, text } = await ask(line.replace(": ", ":%20"), { body });
+    assert.ok(status < 300, line + text);
   }
 });

@@ -23,7 +23,6 @@ import { isWriteOnly, writeOnlyResponse } from "../auth/write_only_response.ts";
 import { unlessLate } from "./arrive_by.ts";
 import type { Deadlines } from "./deadlines.ts";
 import { LateAnswer, lateResponse } from "./late_answer.ts";
-import type { MisplacedFields } from "./misplaced_fields.ts";
 import { Problem, problemResponse } from "./problem.ts";
 import { failureProblem, type Unexpected } from "./refusals.ts";
 import { jsonText, responseOf } from "./reply.ts";
@@ -108,11 +107,10 @@ function handler(route: Route, options: MountOptions): (context: Context) => Pro
   const call = withRoomFor(route, (incoming: Incoming) => callHandler(admitting, incoming));
   const conclude = (
     answer: Response | Problem,
-    { context, caller: { principal }, misplaced }: Concluded,
+    { context, caller: { principal } }: Concluded,
   ): Response => {
     const problem = answer instanceof Problem ? answer : undefined;
     const response = answer instanceof Problem ? problemResponse(answer, context.req.path) : answer;
-    misplaced?.warnInHeaders(response);
     if (audit !== undefined) auditRequest(audit, route, { context, principal, response, problem });
     return response;
   };
@@ -132,7 +130,6 @@ function handler(route: Route, options: MountOptions): (context: Context) => Pro
       if (result instanceof Problem) answer = misplaced?.explain(result) ?? result;
       else {
         if (result instanceof LateAnswer) answer = lateResponseOf(result, incoming, unexpected);
-        else if (misplaced) answer = await misplaced.warnInBody(responseOf(result));
         else answer = responseOf(result);
         if (isWriteOnly(caller.principal, route.access)) answer = await writeOnlyResponse(answer);
         answer = outgoing(answer, incoming);
@@ -179,7 +176,6 @@ function withControlRequests(route: Route, audit: Audit | undefined): Route {
 interface Concluded {
   readonly context: Context;
   readonly caller: { readonly principal: Principal | null };
-  readonly misplaced?: MisplacedFields | undefined;
 }
 
 /** The request keeps its memory until the answer's value is known. */

@@ -13,7 +13,7 @@ import type { Exemption } from "../auth/control_requests.ts";
 import { check, refused } from "../schemas/validate.ts";
 import { type BodyReader, MISSING, type ReadNumbers } from "./body.ts";
 import type { LateAnswer } from "./late_answer.ts";
-import { asksForDryRun, dryRunRefusal, MisplacedFields, type WarnsOf } from "./misplaced_fields.ts";
+import { asksForDryRun, dryRunRefusal, MisplacedFields } from "./misplaced_fields.ts";
 import { invalid, Problem } from "./problem.ts";
 import type { JsonText, Reply } from "./reply.ts";
 import type { RequestHeader } from "./request_headers.ts";
@@ -48,6 +48,8 @@ export interface RouteBody<Schema extends z.ZodType = z.ZodType> {
 
 /** A body that the handler reads itself: of the hot path, or without end. */
 export interface RawBody {
+  /** The handler passes the body to `misplaced.refusal`. Otherwise no query may repeat a field of it. */
+  readonly isCompared?: true;
   readonly schema: z.ZodType;
   readonly types: readonly string[];
 }
@@ -116,8 +118,6 @@ interface Declaration {
   readonly summary: string;
   readonly description?: string;
   readonly rawBody?: RawBody;
-  /** Absent: a field of the body in the query is refused, unless the route needs only the scope `read`. */
-  readonly warnsOf?: WarnsOf;
   /** For a route that must not wait for its key's other requests; absent: the usual ones. */
   readonly memoryKinds?: MemoryKinds;
 }
@@ -187,20 +187,16 @@ export interface Incoming
 /** Undefined for a read, and for a request without a query. */
 export function misplacedFieldsOf(route: Route, url: string): MisplacedFields | undefined {
   if (route.method === "GET" || !url.includes("?")) return undefined;
-  const { access, body, rawBody, query, responses, warnsOf } = route;
-  return new MisplacedFields({
-    body: body?.shown ?? (body ?? rawBody)?.schema,
-    query,
-    responses,
-    warnsOf: typeof access === "object" && access.scope === "read" ? "everything" : warnsOf,
-  }, url);
+  const { body, rawBody, query } = route;
+  return new MisplacedFields({ body: body?.shown ?? (body ?? rawBody)?.schema, query }, url);
 }
 
 /** Reads what `route` declares of a request, and has it handled; at once where there is no body to wait for. */
 export function callHandler(route: Route, incoming: Incoming): unknown {
   const { caller, misplaced, bodies, bodyBytesMax } = incoming;
   const { body } = route;
-  const request = (body === undefined && misplaced?.refusal()) || readHead(route, incoming);
+  const isCompared = body !== undefined || route.rawBody?.isCompared;
+  const request = (!isCompared && misplaced?.refusal()) || readHead(route, incoming);
   if (request instanceof Problem) return request;
   if (body?.readsOnlyDryRun) {
     return bodies.bytes(request, SMALL_BYTES).then((read) => {
@@ -286,8 +282,7 @@ function withBody(
   schema: z.ZodType,
   sent: unknown = {},
 ): RouteRequest | Problem {
-  request.misplaced?.compare(sent);
-  const refusal = request.misplaced?.refusal();
+  const refusal = request.misplaced?.refusal(sent);
   if (refusal) return refusal;
   const checked = check(schema, sent);
   return checked.ok ? { ...request, body: checked.value, sent } : invalid(checked.errors);

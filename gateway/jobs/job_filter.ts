@@ -260,7 +260,7 @@ export const logQuery = z.strictObject({
   limit: wholeText(1, LOG_LINES_MAX).optional(),
 });
 
-/** The query of `GET /job/{id}/steps`. Other parameters are passed over, as they have always been. */
+/** The query of `GET /job/{id}/steps`. Its route refuses the other filters of lists. */
 export const stepsQuery = z.object({
   after: wholeText(0, Number.MAX_SAFE_INTEGER).optional()
     .meta({ description: "Only steps after this number." }),

@@ -12,6 +12,7 @@ import { controlKindOfQueue } from "../../actors/queue/own_traffic.ts";
 import type { z } from "../../deps.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { assertQueueAccess } from "../../services/access/permissions.ts";
+import { invalid } from "../http/problem.ts";
 import { type Route, route } from "../http/route.ts";
 import { LIST_LIMIT_DEFAULT } from "../limits.ts";
 import {
@@ -79,20 +80,18 @@ function countsRoute(): Route {
     handle: async ({ query: { queue, waitingFor }, raw }, { jobs, principal }) => {
       assertQueueAccess(principal, queue);
       const waits = waitingFor === "any";
-      const warnings = ignoredFilters(raw.url, waits ? ["queue", "waitingFor"] : ["queue"]);
-      return { ...await counts(jobs, { only: queue, waits }), ...(warnings && { warnings }) };
+      const errors = otherFilters(raw.url, waits ? ["queue", "waitingFor"] : ["queue"]);
+      return errors.length > 0 ? invalid(errors) : await counts(jobs, { only: queue, waits });
     },
   });
 }
 
-/** The warning of the counts about filters that they can't apply. */
-function ignoredFilters(url: string, applied: readonly string[]): string[] | undefined {
-  const names = [...new Set(new URL(url).searchParams.keys())]
-    .filter((name) => Object.hasOwn(filterShape, name) && !applied.includes(name));
-  if (names.length === 0) return undefined;
-  return [
-    `these counts ignore ${names.join(", ")}: use GET /jobs/matches, which takes all filters`,
-  ];
+/** The filters that the counts can't apply. */
+function otherFilters(url: string, applied: readonly string[]) {
+  const message = "these counts can't apply this filter: use GET /jobs/matches, which takes all";
+  return [...new Set(new URL(url).searchParams.keys())]
+    .filter((name) => Object.hasOwn(filterShape, name) && !applied.includes(name))
+    .map((path) => ({ path, message }));
 }
 
 function matchesRoute(clock: Clock): Route {

@@ -88,7 +88,6 @@ export const countsResponseSchema = z.strictObject({
   states: stateCounts,
   queues: z.record(z.string(), stateCounts),
   total: z.int(),
-  warnings,
 }).meta({ id: "JobCounts" });
 
 /** How many jobs a filter means. */

@@ -92,7 +92,7 @@ export const JOB_VIEWS: RouteViews = {
   countJobs: {
     query: "queue waitingFor",
     // Its warning only names parameters of the request.
-    answer: { states: BY_STATE, queues: { [EACH]: BY_STATE }, ...plain("total warnings") },
+    answer: { states: BY_STATE, queues: { [EACH]: BY_STATE }, ...plain("total") },
   },
   countMatchingJobs: {
     query: `${FILTERS} id ids asOf by cursor`,

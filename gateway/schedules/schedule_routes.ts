@@ -54,7 +54,6 @@ function createRoute(reader: ScheduleParser): Route {
     description:
       "A 504 means that the outcome is unknown. To retry safely, choose an id and use PUT " +
       "/schedule/{id}.",
-    warnsOf: "everything",
     body: BODY,
     responses: {
       201: { description: "Created, and durable", schema: scheduleResponseSchema },

@@ -110,7 +110,6 @@ function workRoute(parts: WorkerRouteParts): Route {
     method: "POST",
     path: WORK_PATH,
     access: { scope: "work", over: "queues", hasReserves: true },
-    warnsOf: "fields",
     id: "work",
     tag: "operations",
     summary: "Poll for jobs, report on them, and send heartbeats, as a worker",

@@ -574,13 +574,7 @@ export class Client<Handlers extends object = Unchecked> {
       readonly waitingFor?: "any" | undefined;
     } = {},
   ): Promise<JobCounts> {
-    // The node warns of the filters that it ignores. It needs only their names, and might refuse their values.
-    const others = Object.entries(query).map(([name, value]) => [name, value == null ? null : ""]);
-    const { queue, waitingFor } = query;
-    const path = withQuery("/jobs/counts", { ...Object.fromEntries(others), queue, waitingFor });
-    const counts = await this.#requester.call<JobCounts>("GET", path);
-    for (const warning of counts.warnings ?? []) console.warn(`orrery: ${warning}`);
-    return counts;
+    return await this.#requester.call("GET", withQuery("/jobs/counts", query));
   }
 
   /** Throughput, failures, start lag and run times of the last hour, day or week. */

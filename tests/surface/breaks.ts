@@ -9,6 +9,8 @@ import { lost, type Shape } from "./shape.ts";
 
 const INTENDED: Readonly<Record<string, readonly RegExp[]>> = {
   routes: [
+    // Counts refuse the filters that they warned of.
+    /^GET \/jobs\/counts › .*warnings: is gone$/,
     // Nothing is refused because of an older node, which was these routes' only conflict.
     / › needsVersion: /,
     /^(DELETE \/job\/\{id\}\/signal\/\{name\}|POST \/queues\/(pause|resume)) › 409: is gone$/,

@@ -213,16 +213,11 @@ Deno.test("ids and asOf narrow every count, together with other filters", async 
     assert.deepEqual(await graphql(`{ jobMatches(${args}) { total } }`), { total });
   }
   assert.equal(await count({ all: true, asOf: MIDDLE }), 3);
-  // For queued jobs the end of an attempt counts, and for a rerun no end does.
+  // For queued jobs the end of an attempt counts.
   assert.equal(await count({ queued: true, asOf: MIDDLE }), 1);
-  const rerun = async (filter: JobFilter) => {
-    const groups = await client.matching({ ...filter, asOf: MIDDLE, ...STEP }).priorities();
-    return groups.reduce((sum, { count }) => sum + count, 0);
-  };
-  assert.deepEqual([await rerun({ all: true }), await rerun({ to: new Date(0) })], [4, 0]);
 });
 
-Deno.test("a count that can't apply a step, its period or another filter says so", async () => {
+Deno.test("a count that can't apply a step, its period or another filter is refused", async () => {
   const { fetch, client } = await scene();
   const filter = { name: "far", ...STEP, stepBefore: MIDDLE };
   const reader = createClient({
@@ -232,27 +227,11 @@ Deno.test("a count that can't apply a step, its period or another filter says so
         ? Promise.resolve(Response.json({ status: 403 }, { status: 403 }))
         : fetch(url, init),
   });
-  const { warn } = console;
-  const warnings: string[] = [];
-  console.warn = (text: string) => warnings.push(text);
-  try {
-    assert.equal(await client.matching(filter).count(), 0);
-    assert.equal(warnings.length, 0);
-    assert.equal(await reader.matching(filter).count(), 5);
-    assert.equal((await client.matching(filter).tenants()).length, 1);
-    assert.equal(await reader.matching({ name: "far", ...STEP }).count(), 5);
-    assert.equal(await client.matching({ name: "far", where: [] }).count(), 5);
-    await client.counts({ name: "far" } as never);
-  } finally {
-    console.warn = warn;
-  }
-  assert.deepEqual(warnings.map((text) => text.split(/, (?:which|so)|: use/)[0]), [
-    "orrery: this count ignores fromStep, stepBefore",
-    "orrery: this count ignores fromStep, stepBefore",
-    "orrery: this count ignores fromStep",
-    "orrery: where is an empty list",
-    "orrery: these counts ignore name",
-  ]);
+  assert.equal(await client.matching(filter).count(), 0);
+  await assert.rejects(reader.matching(filter).count(), { status: 403 });
+  await assert.rejects(client.matching(filter).tenants(), /can't apply fromStep, stepBefore: use/);
+  await assert.rejects(client.matching({ where: [] }).count(), /where is an empty list/);
+  await assert.rejects(client.counts({ name: "far" } as never), /\/jobs\/matches|client\.matching/);
 });
 
 Deno.test("Python's list of jobs has every filter of its route", () => {

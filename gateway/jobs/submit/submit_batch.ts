@@ -98,8 +98,7 @@ export function batchRoute(deps: BatchDeps): Route {
       "problem that `POST /job` would return. The client libraries use this route for " +
       "concurrent calls. To import a large number of jobs, use `POST /jobs`.",
     headers: { "Retry-Age": RETRY_AGE, traceparent: TRACEPARENT },
-    warnsOf: "everything",
-    rawBody: { schema: batchOf(jobRequestSchema), types: JSON_TYPES },
+    rawBody: { schema: batchOf(jobRequestSchema), types: JSON_TYPES, isCompared: true },
     responses: {
       200: { description: "The outcome of each submission, in order", schema: batchResponseSchema },
     },
@@ -152,7 +151,8 @@ async function readBody(
     depthMax: JSON_DEPTH_MAX + 3,
   });
   if (body instanceof Problem) return body;
-  request.misplaced?.compare(body.value);
+  const refusal = request.misplaced?.refusal(body.value);
+  if (refusal) return refusal;
   const checked = check(compiled ??= z.compile(batchSchema), body.value);
   return checked.ok ? checked.value : invalid(checked.errors);
 }

@@ -87,7 +87,6 @@ export function bulkRoute(deps: BulkDeps): Route {
       `Accept: ${LINES} it is streamed instead: one line per job as soon as it is durable, ` +
       "then a summary line. Read a streamed response while you write.",
     headers: { "Retry-Age": RETRY_AGE },
-    warnsOf: "everything",
     rawBody: { schema: z.array(jobRequestSchema).max(BULK_ITEMS_MAX), types: TYPES },
     responses: { 202: { description: "The result for each job", schema: bulkResponseSchema } },
     handle: async (request, caller) => {
@@ -189,13 +188,12 @@ function newRun(asked: Asked, answer: BulkReport, claim?: Claim): {
   /** Resolves when every item is reported, and written down. */
   readonly settled: () => Promise<void>;
 } {
-  const { submissions, unexpected, caller, request: { raw, misplaced } } = asked;
+  const { submissions, unexpected, caller, request: { raw } } = asked;
   const submitter = new BulkSubmitter({ caller, trace: asked.traceOf?.(), unexpected });
   const sentIn = traceId(raw.headers);
   const audited = auditedReport(asked, answer);
   const run = new BulkRun<Submission>({
     read: (value, index) => {
-      misplaced?.compare(value);
       return submissions.parse(value, {
         idempotencyKey: null,
         ageS: asked.ageOf(index),

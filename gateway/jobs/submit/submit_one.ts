@@ -78,8 +78,7 @@ export function submitRoute({ clock, bodies, submissions, ...deps }: SubmitDeps)
       "Retry-Age": RETRY_AGE,
       "traceparent": TRACEPARENT,
     },
-    warnsOf: "everything",
-    rawBody: { schema: jobRequestSchema, types: JSON_TYPES },
+    rawBody: { schema: jobRequestSchema, types: JSON_TYPES, isCompared: true },
     responses: {
       200: {
         description: "The same request was accepted before; or, with `Deduplicated: kept`, " +
@@ -109,7 +108,8 @@ export function submitRoute({ clock, bodies, submissions, ...deps }: SubmitDeps)
       if (body instanceof Problem) return body;
       if (headers["Batch-Name"] !== null) deps.order.begun(headers["Batch-Name"]);
       const sent = body.value;
-      misplaced?.compare(sent);
+      const inQuery = misplaced?.refusal(sent);
+      if (inQuery) return inQuery;
       const asked = checkJobRequest(sent);
       if (!asked.ok) return invalid(asked.errors);
       const warnings = jobWarnings(sent, senderOf(caller, raw));

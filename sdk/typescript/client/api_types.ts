@@ -2963,8 +2963,6 @@ export interface components {
                 };
             };
             readonly total: number;
-            /** @description Warnings about settings that may not behave as you expect. */
-            readonly warnings?: readonly string[];
         };
         readonly JobMatches: {
             readonly states: {

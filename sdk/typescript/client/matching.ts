@@ -5,7 +5,7 @@
 import { type ActionCounts, merged, NO_COUNTS, sumOf } from "./action_counts.ts";
 import { segment, withQuery } from "./address.ts";
 import type { JobActionAnswer, JobMatches, WaitCount } from "./api_types.ts";
-import { RefusedError } from "./failures.ts";
+import { RefusedError, UnsendableError } from "./failures.ts";
 import type { Requester } from "./requester.ts";
 import type { JobFilter, QueryOf } from "./requests.ts";
 
@@ -47,14 +47,6 @@ function* countQueries({ ids, ...filter }: JobFilter): Generator<Record<string, 
   const query = Object.fromEntries(
     Object.entries(filter).filter(([name]) => !Object.hasOwn(ONLY_OF_COMMANDS, name)),
   );
-  const { asOf, to, fromStep } = filter;
-  // A rerun leaves out only the jobs that were submitted since `asOf`, and not those that have ended.
-  if (asOf != null && fromStep != null) {
-    Object.assign(query, {
-      asOf: null,
-      to: to != null && new Date(to) < new Date(asOf) ? to : asOf,
-    });
-  }
   if (ids == null) return yield query;
   const distinct = [...new Set([ids].flat())];
   for (let at = 0; at < distinct.length; at += IDS_PER_URL) {
@@ -92,8 +84,7 @@ export class MatchingJobs {
 
   /** How many there are: the jobs that {@link apply} selects, including those that would refuse its command. */
   async count(): Promise<number> {
-    const retried = this.#retryFilters().length > 0 ? await this.#countByDryRun() : undefined;
-    if (retried !== undefined) return retried;
+    if (this.#retryFilters().length > 0) return await this.#countByDryRun();
     let sum = 0;
     for await (const { total } of this.#matches()) sum += total;
     return sum;
@@ -128,31 +119,23 @@ export class MatchingJobs {
     return RETRY_FILTERS.filter((name) => (this.filter[name] ?? false) !== false);
   }
 
-  /** The jobs that a retry selects. Undefined: the node refuses that retry, or the key may only read. */
-  async #countByDryRun(): Promise<number | undefined> {
+  /** The jobs that a retry selects. */
+  async #countByDryRun(): Promise<number> {
     const dryRun = new MatchingJobs(this.requester, { ...this.filter, dryRun: true });
     let matched = 0;
-    try {
-      for await (const sum of dryRun.progress("retry")) matched = sum.matched;
-      return matched;
-    } catch (error) {
-      if (error instanceof RefusedError && [400, 403].includes(error.status)) return undefined;
-      throw error;
-    }
+    for await (const sum of dryRun.progress("retry")) matched = sum.matched;
+    return matched;
   }
 
   async *#matches(by?: QueryOf<"countMatchingJobs">["by"]): AsyncGenerator<JobMatches> {
-    const ignored = this.#retryFilters().join(", ");
-    if (ignored !== "") {
-      console.warn(
-        `orrery: this count ignores ${ignored}, which only a retry or its dry run applies`,
+    const ofRetries = this.#retryFilters().join(", ");
+    if (ofRetries !== "") {
+      throw new UnsendableError(
+        `a count by ${by} can't apply ${ofRetries}: use count(), or leave that out of the filter`,
       );
     }
     if (Array.isArray(this.filter.where) && this.filter.where.length === 0) {
-      console.warn(
-        "orrery: where is an empty list, so this count has jobs with any payload, and commands " +
-          "refuse the filter. Give a condition, or leave where out",
-      );
+      throw new UnsendableError("where is an empty list: give a condition, or leave where out");
     }
     for (let query of countQueries(this.filter)) {
       for (;;) {
