@@ -31,6 +31,7 @@ import type { JobTerms } from "./terms.ts";
 import { parkOrRelease } from "./upfront.ts";
 import { decideSuccessor } from "./waits/key_signals.ts";
 import { BY_MAX_FAILURES, BY_PARENT } from "./waits/outbox.ts";
+import { keepPace } from "./waits/pace.ts";
 import { routed, withRoutedInserts } from "./worker_lanes.ts";
 
 type Stage = (step: JobStep, change: JobChange, terms: JobTerms) => JobStep;
@@ -55,6 +56,7 @@ const STAGES: readonly Stage[] = [
   // This comes before `tellRelatives`, which has the successor created.
   decideSuccessor,
   tellRelatives,
+  keepPace,
   warnOfFreedKey,
   // This replaces the journals to be dropped, so it comes before `discardChunks`, which adds to them.
   dropEarlierRun,

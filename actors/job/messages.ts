@@ -23,6 +23,7 @@ import type {
 import type {
   ChildEnd,
   JobWaits,
+  Pace,
   RepairedItems,
   Signal,
   UndoneHistory,
@@ -162,7 +163,11 @@ type JobOrder =
     readonly endedAtMs?: readonly number[];
     /** The place that each of those children has left. */
     readonly places?: readonly (Place | undefined)[];
+    /** Children that haven't ended, and whether each is being retried. */
+    readonly retries?: readonly (readonly [child: ActorId, isRetrying: boolean])[];
   }
+  /** The order of its fan-out, which has `maxFailures`. */
+  | { readonly kind: "pace"; readonly pace: Pace }
   /** The payloads of a fan-out's items from number `created` on; `endsPage`: up to the last one of their page. */
   | {
     readonly kind: "fill";
@@ -363,6 +368,8 @@ export type JobReply =
       readonly toRetry: readonly string[];
       /** A step is to be undone next. */
       readonly undoes?: true;
+      /** A fan-out holds back its children, or has done so until now. */
+      readonly paces?: true;
     };
     /** To `collect`: how many of the first items it has taken, and whether it has the next one already. */
     readonly list?: {

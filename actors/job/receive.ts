@@ -34,6 +34,7 @@ import { joinFlow, mustPark, parkInsteadOfStart, release } from "./upfront.ts";
 import { childrenEnded, fill } from "./waits/children.ts";
 import { storeCursor } from "./waits/cursors.ts";
 import { passedOn, receiveKeySignals } from "./waits/key_signals.ts";
+import { putOffAgain, takePace } from "./waits/pace.ts";
 import { repairItems } from "./waits/repair.ts";
 import { dropSignals, receiveSignal } from "./waits/signals.ts";
 import { beginUndo, storeUndo } from "./waits/undo.ts";
@@ -88,6 +89,8 @@ export function receive(
       return beginUndo(job, message, context);
     case "children-ended":
       return childrenEnded(job, message, context);
+    case "pace":
+      return takePace(job, message.pace, context);
     case "fill":
       return fill(job, message, context);
     case "repair-items":
@@ -187,6 +190,7 @@ function startOrResume(
       : refused(job, "it is cancelled before it is due");
   }
   if (isExpired(job, startsAtMs)) return expire(job, context.nowMs);
+  if (job.putOff !== undefined) return putOffAgain(job, context, terms.armAheadMs); // (waits.MF3)
   const keyless = failKeylessList(job, context.nowMs, terms);
   if (keyless !== undefined) return keyless;
   if (isRefusedRetry(job, refusedRetries)) return refused(job, "its worker is on probation");

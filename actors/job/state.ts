@@ -143,6 +143,8 @@ export interface JobState {
   readonly place?: Place;
   /** Present: it waits while its parents in an ordinary flow run again, and then until this time (rerun_order.ts). */
   readonly afterParentsMs?: number | undefined;
+  /** Its fan-out keeps it from starting, and has moved its time (waits/pace.ts), ms. */
+  readonly putOff?: { readonly fromMs: number; readonly toMs: number };
   /** The jobs that wait so for this one's next end. */
   readonly followers?: readonly ActorId[];
   /** As in `CreatesJobs` (actors/order/turns.ts). */

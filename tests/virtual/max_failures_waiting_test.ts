@@ -88,7 +88,7 @@ Deno.test("the job's log says that a fan-out has stopped, unless nothing was lef
   );
   assert.match(
     paced!,
-    /3 of its items unfinished.*started by now finish, and any others.*--only-failed/,
+    /3 of its items unfinished.*no further retry, and any others.*--only-failed/,
   );
   assert.deepEqual(others, []);
   for (const [text, lines] of [["aAbcd", 1], ["abA", 0]] as const) {
@@ -97,6 +97,6 @@ Deno.test("the job's log says that a fan-out has stopped, unless nothing was lef
     await node.pass("1m");
     const log = await logOf(node);
     assert.equal(log.length, lines);
-    assert.doesNotMatch(log.join(), /started by now/);
+    assert.doesNotMatch(log.join(), /no further retry/);
   }
 });

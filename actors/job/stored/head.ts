@@ -60,6 +60,7 @@ const ENDS: readonly AttemptEnd[] = ["ok", "error", "timeout", "lost", "cancelle
  * it · d who cancelled it (these two are also read as fields) · s status · b steps that have begun · c warning that its
  * children escape its key · r returns in a row · o until when its ordered key watches it · u traits of submitted jobs ·
  * f status before an error · g first start · p postponements · Q forgiven ones · q cooldowns ·
+ * M its time before its fan-out has put it off ·
  * G signals by its unique key (state.ts) ·
  * S its stream (stream/state.ts) · V version of its last event · K the place of its work [time, starts] ·
  * L is taken, and not read ·
@@ -108,6 +109,7 @@ function annotationsOf(job: JobState): Record<string, unknown> {
   if (job.afterParentsMs !== undefined) notes.P = job.afterParentsMs;
   if (job.cancelFromMs !== undefined) notes.D = job.cancelFromMs;
   if (job.lateItemsExpireAtMs !== undefined) notes.E = job.lateItemsExpireAtMs;
+  if (job.putOff !== undefined) notes.M = job.putOff.fromMs - birthMs;
   if (job.followers !== undefined) notes.F = job.followers;
   if (job.checkpointNote !== undefined) notes.k = job.checkpointNote;
   if (suspicion) notes.l = suspicion.level;
@@ -213,6 +215,9 @@ export function decodeHead(
   if (annotations.raw("P") !== undefined) job.afterParentsMs = annotations.number("P", 0);
   if (annotations.raw("D") !== undefined) job.cancelFromMs = annotations.number("D", 0);
   if (annotations.raw("E") !== undefined) job.lateItemsExpireAtMs = annotations.number("E", 0);
+  if (annotations.raw("M") !== undefined) {
+    job.putOff = { fromMs: createdAtMs + annotations.number("M", 0), toMs: job.runAtMs };
+  }
   if (annotations.raw("F") !== undefined) job.followers = annotations.texts("F").map(actorId);
   if (returns !== null) job.returns = returns;
   if (annotations.raw("p") !== undefined) job.postponements = annotations.number("p", 0);

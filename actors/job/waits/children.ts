@@ -9,13 +9,19 @@
  * caused. If it was retried before that news has come, the child is retried then. waits.MF1. Once a fan-out has taken
  * `maxFailures` outcomes of children that haven't completed, it creates no child, cancels those that haven't
  * started, and ends with its last one.
- * Not here: the messages between the two (outbox.ts, outbox_driver.ts).
+ * Not here: the messages between the two (outbox.ts, outbox_driver.ts), and children that are retried (pace.ts).
  * @module
  */
 import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
 import { invariant } from "../../../runtime/fault.ts";
 import type { ActorId } from "../../../runtime/ids.ts";
-import { batchOf, itemId, itemIndexOf, outcomesStream } from "../submitting/child_ids.ts";
+import {
+  batchOf,
+  fanOutOfItem,
+  itemId,
+  itemIndexOf,
+  outcomesStream,
+} from "../submitting/child_ids.ts";
 import { specOfChild } from "../submitting/submission_drafts.ts";
 import {
   type FanOutResult,
@@ -41,6 +47,7 @@ import {
   childlessItemsOf,
   type FanOut,
   hasOldOutcome,
+  isHeldBack,
   isStopped,
   itemsLeftOf,
   type OpenWait,
@@ -93,12 +100,13 @@ export function beginChildren(
 /** `children-ended`: takes as many outcomes as fit into a commit. The reply says what the sender has to do next. */
 export function childrenEnded(
   job: JobState,
-  { ends, endedAtMs = [] }: Extract<JobMessage, { kind: "children-ended" }>,
+  { ends, endedAtMs = [], retries = [] }: Extract<JobMessage, { kind: "children-ended" }>,
   context: Origin,
 ): JobStep {
   if (job.waits === undefined || job.state === "completed") return unchanged(job);
   const change = new WaitsChange(job, context.nowMs);
   const isFinished = job.finishedAtMs !== null;
+  noteRetries(change, retries);
   let chars = 0;
   const old = new Set(ends.filter((end, at) => precedesRepair(job, end, endedAtMs[at])));
   const left = ends.filter((end) => {
@@ -117,6 +125,20 @@ export function childrenEnded(
     .map(({ jobId }) => jobId)
     .filter((id) => attachedChildrenOf(job.waits).some((child) => child === id));
   return stepOf(change, left.length > 0, toRetry);
+}
+
+/** Stores which of these children are being retried (waits.MF3). */
+function noteRetries(change: WaitsChange, retries: readonly (readonly [ActorId, boolean])[]): void {
+  for (const [id, isRetrying] of retries) {
+    const wait = change.waits.open.find(({ child }) => child === fanOutOfItem(id));
+    if (wait?.fanOut?.maxFailures === undefined) continue;
+    const { active, retrying = [] } = wait.fanOut;
+    const index = itemIndexOf(id, wait.child!)!;
+    if (!active.includes(index) || retrying.includes(index) === isRetrying) continue;
+    const others = retrying.filter((one) => one !== index && active.includes(one));
+    const fanOut = { ...wait.fanOut, retrying: isRetrying ? [...others, index] : others };
+    change.replace(wait, { ...wait, fanOut });
+  }
 }
 
 /** Tells whether this is the failure of an item from before the present repair of its fan-out. */
@@ -220,8 +242,8 @@ function stopLineOf(id: ActorId, name: string, fanOut: FanOut): string {
   const left = unfinishedItemsOf(fanOut);
   const effect = fanOut.active.length === 0
     ? `so it skips the items that haven't started, of ${left} that are left.`
-    : `with ${left} of its items unfinished. Those that have started by now finish, and any others are ` +
-      "skipped; to stop exactly at a failure, give the fan-out a concurrency of 1.";
+    : `with ${left} of its items unfinished. Those that have started get no further retry, and any ` +
+      "others are skipped.";
   return `the fan-out ${JSON.stringify(name)} has reached its maxFailures of ` +
     `${fanOut.maxFailures}, ${effect} To run the failed items and any skipped ones later, ` +
     `retry ${id} from this fan-out with --only-failed`;
@@ -283,8 +305,14 @@ export function stepOf(
     } else again = change.job.state !== "completed";
   }
   const undoes = nextUndoOf({ ...change.job, waits: change.waits }) && { undoes: true as const };
-  const step = change.step({ kind: "done", children: { again, vacancy, toRetry, ...undoes } });
+  const paces = [change.job.waits, change.waits].some(holdsBack) && { paces: true as const };
+  const children = { again, vacancy, toRetry, ...undoes, ...paces };
+  const step = change.step({ kind: "done", children });
   return withCountsEvent(step, change.job);
+}
+
+function holdsBack(waits: JobState["waits"]): boolean {
+  return waits?.open.some(({ fanOut }) => fanOut && isHeldBack(fanOut)) ?? false;
 }
 
 function endFanOut(change: WaitsChange, wait: OpenWait, fanOut: FanOut): void {
@@ -312,7 +340,8 @@ function withCountsEvent(step: JobStep, before: JobState): JobStep {
   return { ...step, effects: [...effects, { kind: "changed", before, after }] };
 }
 
-/** (waits.W8, waits.MF1) */
+/** (waits.W8, waits.MF1, waits.MF3) */
 function roomOf(fanOut: FanOut): number {
+  if (isHeldBack(fanOut)) return 0;
   return Math.min(itemsLeftOf(fanOut), fanOut.concurrency - fanOut.active.length, NEW_WAITS_MAX);
 }

@@ -46,6 +46,8 @@ export interface ChildNews {
     readonly end: ChildEnd;
     readonly place?: Place | undefined;
   } | undefined;
+  /** A fan-out's child whose attempt has failed or has got past an error, or that asks whether it may start (pace.ts). */
+  readonly item?: { readonly parent: ActorId; readonly child: ActorId } | undefined;
   /** A parent whose fan-outs may have room for more children, or that has steps to undo. */
   readonly fill?: ActorId | undefined;
   readonly cancel?: readonly ActorId[] | undefined;

@@ -35,6 +35,7 @@ import {
   keysAfterDeletionOf,
   skippedEndOf,
 } from "./outbox.ts";
+import { isRetrying, pacesOf } from "./pace.ts";
 import { readItems, readRepairedItems } from "./repair_driver.ts";
 import { type ChildEnd, fanOutJournalsOf, isUndoing, type Vacancy } from "./state.ts";
 import { nextUndoOf } from "./undo.ts";
@@ -50,6 +51,7 @@ type Item =
   }
   | { readonly kind: "fill" | "cancel" | "check" }
   | { readonly kind: "revoke"; readonly stopLine: string | undefined }
+  | { readonly kind: "item"; readonly child: ActorId }
   | { readonly kind: "pass-on" }
   | { readonly kind: "retry" } & ChildRetry
   | { readonly kind: "drop"; readonly streams: readonly string[] };
@@ -95,19 +97,46 @@ export class ChildNewsDriver {
     const endedAtMs = items.flatMap((item) => item.kind === "ended" ? item.atMs : []);
     const places = items.flatMap((item) => item.kind === "ended" ? [item.place] : []);
     const mustFill = items.some(({ kind }) => kind === "fill");
+    const children = items.flatMap((item) => item.kind === "item" ? [item.child] : []);
+    if (children.length > 0) await this.#tellRetries(id, new Set(children));
     if (ends.length > 0 || mustFill) {
       await this.#tellParent(id, ends, { mustFill, endedAtMs, places });
     }
   }
 
-  /** The parent is read now, because a repair may have begun since the entry was made. */
   async #revokeChildren(id: ActorId, stopLine: string | undefined): Promise<void> {
-    const waits = (await this.#read(id))?.waits;
-    // A repair takes them in the order of their ends.
-    const children = childrenToSkipOf(waits);
-    if (!hasLargeChild(waits)) await Promise.all(children.map((one) => this.#send(one, REVOKE)));
-    else for (const one of children) await this.#send(one, REVOKE);
+    await this.#pace(id);
     if (stopLine) await this.#send(id, { kind: "amend", amendment: { log: [stopLine] } });
+  }
+
+  /** Entries are told in any order, so the children are read now. */
+  async #tellRetries(id: ActorId, children: ReadonlySet<ActorId>): Promise<void> {
+    const waits = (await this.#read(id))?.waits;
+    const paces = pacesOf(waits);
+    // A retry of the parent takes the errors from its children without news, so those that others wait for are read too.
+    const doesWait = paces.some(([child, pace]) => pace === "wait" && children.has(child));
+    const paced = paces.filter(([child, pace]) => children.has(child) || doesWait && pace === "go")
+      .map(([child]) => child);
+    if (paced.length === 0) return;
+    const retries: [ActorId, boolean][] = [];
+    await forChildren(waits, paced, async (child) => {
+      const job = await this.#read(child);
+      // One that has failed since counts until its end is told.
+      if (job?.finishedAtMs === null) retries.push([child, isRetrying(job)]);
+    });
+    await this.#tellParent(id, [], { retries });
+    await this.#pace(id, children);
+  }
+
+  /** Gives the children their orders. The parent is read now, because a repair may have begun since an entry was made. */
+  async #pace(id: ActorId, only?: ReadonlySet<ActorId>): Promise<void> {
+    const waits = (await this.#read(id))?.waits;
+    const isMeant = (child: ActorId) => only?.has(child) ?? true;
+    // A repair takes them in the order of their ends.
+    const skipped = childrenToSkipOf(waits).filter(isMeant);
+    await forChildren(waits, skipped, (child) => this.#send(child, REVOKE));
+    const paces = pacesOf(waits).filter(([child]) => isMeant(child));
+    await forChildren(waits, paces, ([child, pace]) => this.#send(child, { kind: "pace", pace }));
   }
 
   async #drop(id: ActorId, streams: readonly string[]): Promise<void> {
@@ -170,15 +199,18 @@ export class ChildNewsDriver {
     ends: readonly ChildEnd[],
     {
       mustFill = false,
+      retries = [] as readonly (readonly [ActorId, boolean])[],
       endedAtMs = [] as readonly number[],
       places = [] as readonly (Place | undefined)[],
     } = {},
   ): Promise<void> {
     const ask = async (message: JobMessage) => {
       const reply = await this.#send(id, message);
-      return reply?.kind === "done" ? reply.children : undefined;
+      const next = reply?.kind === "done" ? reply.children : undefined;
+      if (next?.paces) await this.#pace(id);
+      return next;
     };
-    let next = await ask({ kind: "children-ended", ends, endedAtMs, places });
+    let next = await ask({ kind: "children-ended", ends, endedAtMs, places, retries });
     await Promise.all(
       (next?.toRetry ?? []).map((child) => this.#retry(actorId(child), { parent: id })),
     );
@@ -255,13 +287,23 @@ export class ChildNewsDriver {
   }
 }
 
+/** Large children are read one at a time. */
+async function forChildren<Child>(
+  waits: JobState["waits"],
+  children: readonly Child[],
+  work: (child: Child) => Promise<unknown>,
+): Promise<void> {
+  if (!hasLargeChild(waits)) await Promise.all(children.map(work));
+  else for (const child of children) await work(child);
+}
+
 function staysFinished(child: JobState, { detached }: { detached?: true | undefined }): boolean {
   if (child.state !== "cancelled" || expiryOf(child) !== null) return child.state === "completed";
   return detached === true;
 }
 
 function itemsOf(
-  { ended, fill, cancel = [], revoke, stopLine, retry, drop, check = [], passOn, readsLarge }:
+  { ended, item, fill, cancel = [], revoke, stopLine, retry, drop, check = [], passOn, readsLarge }:
     ChildNews,
   { atMs }: { readonly atMs: number },
 ): readonly OutboxItem<Item>[] {
@@ -279,6 +321,7 @@ function itemsOf(
       item: { kind: "ended", end: ended.end, atMs, place: ended.place },
     });
   }
+  if (item) items.push({ to: item.parent, item: { kind: "item", child: item.child } });
   if (revoke) items.push({ to: revoke, item: { kind: "revoke", stopLine }, ...size });
   if (fill) items.push({ to: fill, item: { kind: "fill" } });
   if (passOn) items.push({ to: passOn, item: { kind: "pass-on" } });

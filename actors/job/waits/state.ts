@@ -94,6 +94,8 @@ export interface FanOut {
   readonly pageStart: number;
   /** Indexes of the children that haven't ended. */
   readonly active: readonly number[];
+  /** Those of them that are being retried. Only with `maxFailures`; it may name children that have ended. */
+  readonly retrying?: readonly number[] | undefined;
   readonly failed: number;
   /** Skipped items whose children were cancelled before their start. They have stored outcomes, and aren't in `failed`. */
   readonly revoked?: number | undefined;
@@ -143,6 +145,16 @@ export function completedItemsOf({ created, active, failed, revoked = 0, repair 
 export function isStopped({ failed, maxFailures = Infinity }: FanOut): boolean {
   return failed >= maxFailures;
 }
+
+/** Tells whether the fan-out would be stopped if the items that are being retried failed (waits.MF3). */
+export function isHeldBack(fanOut: FanOut): boolean {
+  const { failed, active, retrying, maxFailures } = fanOut;
+  if (retrying === undefined || isStopped(fanOut)) return false;
+  return failed + new Set(retrying).intersection(new Set(active)).size >= maxFailures!;
+}
+
+/** What a fan-out with `maxFailures` tells a child (pace.ts). */
+export type Pace = "go" | "wait" | "stop";
 
 /** The last items, which get no child because the fan-out is stopped. A repair still takes all old outcomes. */
 export function childlessItemsOf(fanOut: FanOut): number {
