@@ -5,19 +5,17 @@ import (
 	"context"
 	"database/sql"
 	"fmt"
-	"log/slog"
 	"reflect"
 	"strings"
-	"sync"
 )
 
 // Querier is a connection to the PostgreSQL database of Orrery's store: usually a [*sql.Tx].
-// A [*sql.DB] commits the job at once, and causes a warning. For pgx, see [SubmitPgx].
+// A [*sql.DB] is refused, because it would commit the job at once. For pgx, see [SubmitPgx].
 type Querier interface {
 	QueryRowContext(ctx context.Context, query string, args ...any) *sql.Row
 }
 
-// PgxQuerier is a pgx.Tx, a *pgx.Conn or a *pgxpool.Pool. Go infers R as pgx.Row, so this module doesn't
+// PgxQuerier is a pgx.Tx or a *pgx.Conn. Go infers R as pgx.Row, so this module doesn't
 // depend on pgx.
 type PgxQuerier[R Row] interface {
 	QueryRow(ctx context.Context, query string, args ...any) R
@@ -40,30 +38,25 @@ func (t JobType[P, R]) SubmitIn(ctx context.Context, tx Querier, payload P, opti
 // SubmitIn submits the job in tx and returns its id. schema is the store's; "" means "orrery".
 func (j JobRequest) SubmitIn(ctx context.Context, tx Querier, schema string) (string, error) {
 	if _, isPool := tx.(*sql.DB); isPool {
-		warnOfPool(ctx, "SubmitIn", "the *sql.Tx of db.BeginTx")
+		return "", errPool("SubmitIn", "the *sql.Tx of db.BeginTx")
 	}
 	return submitBySQL(ctx, tx.QueryRowContext, j, schema)
 }
 
-// SubmitPgx is [JobType.SubmitIn] for pgx. With a pool in place of a transaction, the job is committed at once,
-// and the first such call logs a warning. For a pgx.Batch, or another schema than "orrery", see [JobRequest.SQL].
+// SubmitPgx is [JobType.SubmitIn] for pgx. It refuses a pool, which would commit the job at once.
+// For a pgx.Batch, or another schema than "orrery", see [JobRequest.SQL].
 //
 //	id, err := orrery.SubmitPgx(ctx, tx, sendInvoice.Request(invoice, nil))
 func SubmitPgx[R Row](ctx context.Context, tx PgxQuerier[R], job JobRequest) (string, error) {
 	if reflect.ValueOf(tx).MethodByName("AcquireFunc").IsValid() { // Of pgx's types, only the pool has it.
-		warnOfPool(ctx, "SubmitPgx", "the pgx.Tx of pool.Begin")
+		return "", errPool("SubmitPgx", "the pgx.Tx of pool.Begin")
 	}
 	return submitBySQL(ctx, tx.QueryRow, job, "")
 }
 
-// warnedOfPool has the names of the functions that have warned.
-var warnedOfPool sync.Map
-
-func warnOfPool(ctx context.Context, function, instead string) {
-	if _, hasWarned := warnedOfPool.LoadOrStore(function, true); !hasWarned {
-		slog.WarnContext(ctx, "orrery: "+function+" got a pool, so the job is in no transaction of yours, "+
-			"and exists even if you roll back: pass "+instead)
-	}
+func errPool(function, instead string) error {
+	return fmt.Errorf("orrery: %s got a pool, so the job would exist even if you roll back: pass %s. "+
+		"Without a transaction, use Submit", function, instead)
 }
 
 // SQL returns the statement that submits the job, and its arguments, for any driver of PostgreSQL. The statement

@@ -5,8 +5,6 @@ import (
 	"database/sql"
 	"database/sql/driver"
 	"errors"
-	"log"
-	"strings"
 	"testing"
 )
 
@@ -28,20 +26,12 @@ func (noDatabase) Connect(context.Context) (driver.Conn, error) {
 	return nil, errors.New("no database")
 }
 
-func TestAPoolInPlaceOfATransactionCausesOneWarning(t *testing.T) {
-	var logged strings.Builder
-	defer log.SetOutput(log.Writer())
-	log.SetOutput(&logged)
-	warnedOfPool.Clear()
+func TestAPoolInPlaceOfATransactionIsRefused(t *testing.T) {
 	ctx, job, db := t.Context(), JobRequest{Name: "mail"}, sql.OpenDB(noDatabase{})
 	must(SubmitPgx(ctx, fakePgxTx{}, job))
-	equal(t, strings.Contains(logged.String(), "got a pool"), false)
-	for range 2 {
-		must(SubmitPgx(ctx, &fakePgxPool{}, job))
-		_, err := job.SubmitIn(ctx, db, "")
-		contains(t, err.Error(), "no database")
-	}
-	equal(t, strings.Count(logged.String(), "SubmitPgx got a pool"), 1)
-	equal(t, strings.Count(logged.String(), "SubmitIn got a pool"), 1)
+	_, err := SubmitPgx(ctx, &fakePgxPool{}, job)
+	contains(t, err.Error(), "SubmitPgx got a pool")
+	_, err = job.SubmitIn(ctx, db, "")
+	contains(t, err.Error(), "pass the *sql.Tx of db.BeginTx")
 	equal(t, db.Close(), nil)
 }

@@ -40,7 +40,6 @@ const POOLS: readonly (readonly [member: string, pool: string, instead: string])
   ["reserve", "the pool of postgres.js", "the sql that sql.begin gives its callback"],
   ["createQueryRunner", "a DataSource of TypeORM", "the transaction's manager"],
 ];
-const warnedPools = new WeakSet<SqlTransaction>();
 
 /** Returns the job's id. Rejects with the driver's error if the database refuses the job. */
 export async function submitInTransaction(
@@ -49,7 +48,7 @@ export async function submitInTransaction(
   { schema = "orrery", idempotencyKey, ...options }: TransactionOptions,
 ): Promise<string> {
   checkTransaction(transaction);
-  warnOfPool(transaction);
+  refusePool(transaction);
   if (!/^[\w-]+$/.test(schema)) {
     throw new UnsendableError("schema must consist of letters, digits, _ and -");
   }
@@ -90,13 +89,13 @@ function checkTransaction(transaction: unknown): void {
   );
 }
 
-function warnOfPool(transaction: SqlTransaction): void {
+function refusePool(transaction: SqlTransaction): void {
   const [, pool, instead] = POOLS.find(([member]) => member in transaction) ?? [];
-  if (pool === undefined || warnedPools.has(transaction)) return;
-  warnedPools.add(transaction);
-  console.warn(
-    `orrery: submitIn got ${pool}, so the job is in no transaction of yours, and exists even ` +
-      `if you roll back: pass ${instead}`,
+  // A transaction of Bun's driver has `reserve` too.
+  if (pool === undefined || "savepoint" in transaction) return;
+  throw new UnsendableError(
+    `submitIn got ${pool}, so the job would exist even if you roll back: pass ${instead}. ` +
+      "Without a transaction, use submit",
   );
 }
 

@@ -36,27 +36,20 @@ Deno.test("submitIn names the adapter for a transaction that it can't use", asyn
   await assert.rejects(submit(undefined), /^UnsendableError: submitIn needs a connection/);
 });
 
-Deno.test("submitIn() warns once for each pool, and not for a connection", async () => {
+Deno.test("submitIn() refuses a pool before any query, and takes a connection", async () => {
   const client = createClient({ url: "http://localhost" });
-  const query = () => Promise.resolve([{ id: "j" }]);
-  const warnings: string[] = [];
-  const { warn } = console;
-  console.warn = (text: string) => void warnings.push(text);
-  try {
-    const given = [
-      { query },
-      Object.assign(() => query(), { savepoint() {} }),
-      { query, idleCount: 0 },
-      Object.assign(() => query(), { reserve() {} }),
-      { query, createQueryRunner() {} },
-    ];
-    for (const db of [...given, ...given]) await client.submitIn(db, "mail", null);
-  } finally {
-    console.warn = warn;
+  let queries = 0;
+  const query = () => Promise.resolve([{ id: `${++queries}` }]);
+  const pools = {
+    "a pool of pg": { query, idleCount: 0 },
+    "the pool of postgres.js": Object.assign(() => query(), { reserve() {} }),
+    "a DataSource of TypeORM": { query, createQueryRunner() {} },
+  };
+  for (const [name, db] of Object.entries(pools)) {
+    await assert.rejects(client.submitIn(db, "mail", null), new RegExp(`got ${name}, .*: pass `));
   }
-  assert.deepEqual(warnings.map((text) => /got (.*?), so the job is in no/.exec(text)?.[1]), [
-    "a pool of pg",
-    "the pool of postgres.js",
-    "a DataSource of TypeORM",
-  ]);
+  for (const db of [{ query }, Object.assign(() => query(), { savepoint() {}, reserve() {} })]) {
+    await client.submitIn(db, "mail", null);
+  }
+  assert.equal(queries, 2);
 });

@@ -72,7 +72,7 @@ func testCommitAndRollback(t *testing.T, pool *pgxpool.Pool) {
 	conn := must(pool.Acquire(ctx))
 	defer conn.Release()
 	tx = must(pool.Begin(ctx))
-	ids := []string{must(orrery.SubmitPgx(ctx, tx, job)), must(orrery.SubmitPgx(ctx, pool, job)), must(orrery.SubmitPgx(ctx, conn.Conn(), job))}
+	ids := []string{must(orrery.SubmitPgx(ctx, tx, job)), must(orrery.SubmitPgx(ctx, conn.Conn(), job))}
 	must(0, tx.Commit(ctx))
 	for _, id := range ids {
 		equal(t, must(repeat.Job(client, id).Result(ctx)), awkward)
@@ -97,9 +97,11 @@ func testErrors(t *testing.T, pool *pgxpool.Pool) {
 
 func testKeys(t *testing.T, pool *pgxpool.Pool) {
 	ctx, key := t.Context(), rand.Text()
+	conn := must(pool.Acquire(ctx))
+	defer conn.Release()
 	submit := func(payload string, options orrery.SubmitOptions) (string, error) {
 		options.Delay = time.Hour
-		return orrery.SubmitPgx(ctx, pool, repeat.Request(payload, &options))
+		return orrery.SubmitPgx(ctx, conn, repeat.Request(payload, &options))
 	}
 	must(submit("", orrery.SubmitOptions{ID: key}))
 	equal(t, errorAs[*pgconn.PgError](submit("", orrery.SubmitOptions{ID: key})).Code, "23505")
