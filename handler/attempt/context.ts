@@ -2,12 +2,13 @@
  * Context: builds the `ctx` of one attempt on a sink for its reports. Shared by sandboxes and inline code.
  *
  * Intuition: every call of a handler is checked and bounded here, at its source. A mistake in data to be stored throws
- * at the line that made it; progress, status and log lines never fail the attempt.
+ * at the line that made it; no value of progress, status or a log line fails the attempt.
  *
  * Not here: steps (steps/), waits (waits/), the attempt's end (attempt.ts), lines (log.ts), transport of reports
  * (executor/sandbox/, inline_runner.ts).
  * @module
  */
+import { checked, VALUE } from "../../runtime/arguments.ts";
 import type { CallOptions, HandlerContext, StepOptions } from "../define.ts";
 import { CHECKPOINT_CHARS_MAX } from "../../actors/job/attempt/attempt.ts";
 import { QUEUE_DEFAULT } from "../../actors/job/spec.ts";
@@ -23,6 +24,13 @@ import { Date, defineGetter } from "./primordials.ts";
 import { createSubmit } from "./submit.ts";
 
 const ATTEMPT = Symbol("attempt");
+
+/** The parameters of methods. Steps, waits and the node check their options themselves. */
+const ONE = [VALUE];
+const TWO = [VALUE, VALUE];
+const THREE = [VALUE, VALUE, VALUE];
+const CHECKPOINT = [VALUE, { keepLate: true }] as const;
+const POSTPONE = [VALUE, { pause: true, fallback: true }] as const;
 
 /** A `ctx` before it has its getters. */
 interface PlainContext extends Omit<HandlerContext, "signal" | "lastCheckpoint"> {
@@ -116,6 +124,20 @@ export function createContext(facts: AttemptFacts, parts: ContextParts): Handler
     // Last, because V8 adds the properties after a computed key one by one.
     [ATTEMPT]: attempt,
   };
+  ctx.step = checked("ctx.step", THREE, ctx.step);
+  ctx.currentStep = checked("ctx.currentStep", [], ctx.currentStep);
+  ctx.emit = checked("ctx.emit", ONE, ctx.emit);
+  ctx.patched = checked("ctx.patched", ONE, ctx.patched);
+  ctx.sleep = checked("ctx.sleep", TWO, ctx.sleep);
+  ctx.waitFor = checked("ctx.waitFor", TWO, ctx.waitFor);
+  ctx.call = checked("ctx.call", THREE, ctx.call);
+  ctx.callEach = checked("ctx.callEach", THREE, ctx.callEach);
+  ctx.continueAsNew = checked("ctx.continueAsNew", ONE, ctx.continueAsNew);
+  ctx.checkpoint = checked("ctx.checkpoint", CHECKPOINT, ctx.checkpoint);
+  ctx.progress = checked("ctx.progress", ONE, ctx.progress);
+  ctx.status = checked("ctx.status", ONE, ctx.status);
+  ctx.submit = checked("ctx.submit", THREE, ctx.submit);
+  ctx.postpone = checked("ctx.postpone", POSTPONE, ctx.postpone);
   const text = facts.parents;
   if (text !== undefined) {
     let parents: unknown;

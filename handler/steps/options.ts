@@ -2,6 +2,7 @@
  * The options of `ctx.step`: checked before its function runs.
  * @module
  */
+import { optionsProblem } from "../../runtime/arguments.ts";
 import { SUBMIT_REQUEST_CHARS_MAX } from "../../actors/job/submitting/submit_call.ts";
 import type { RetryWithClasses, StepOptions, UndoOptions } from "../define.ts";
 import { handlerPolicy } from "../../actors/job/retry_policy.ts";
@@ -10,7 +11,6 @@ import { parseDuration } from "../../runtime/duration.ts";
 import { withWholeDelay } from "../../runtime/whole_delay.ts";
 import { encodeJson } from "../attempt/json.ts";
 import { handlerName } from "../attempt/names.ts";
-import { JSON, Object } from "../attempt/primordials.ts";
 import { withMarks } from "../attempt/retry_classes.ts";
 import { retryProblems } from "../description.ts";
 import { withKey } from "../../actors/job/attempt/keys.ts";
@@ -42,20 +42,13 @@ interface Undo {
   readonly payloadOf: ((result: never) => unknown) | undefined;
 }
 
+const OPTIONS = ["key", "timeout", "retry", "undo", "keepLateResult"];
+
 /** Throws a `TypeError` that names the mistake. */
 export function rulesOf(name: string, options: StepOptions<never>): StepRules {
-  if (typeof options !== "object" || options === null) {
-    throw new TypeError("the options must be an object");
-  }
-  const { key, timeout, retry, undo, keepLateResult, ...others } = options;
-  const [unknown] = Object.keys(others);
-  if (unknown !== undefined) {
-    throw new TypeError(
-      `there is no option ${
-        JSON.stringify(unknown)
-      }, only key, timeout, retry, undo and keepLateResult`,
-    );
-  }
+  const unfit = optionsProblem(options, OPTIONS);
+  if (unfit !== undefined) throw new TypeError(unfit);
+  const { key, timeout, retry, undo, keepLateResult } = options;
   if (keepLateResult !== undefined && typeof keepLateResult !== "boolean") {
     throw new TypeError("keepLateResult must be true or false");
   }

@@ -4,6 +4,7 @@
  * Not here: when a wait is reported, and when its job is suspended (waits.ts).
  * @module
  */
+import { optionsProblem } from "../../runtime/arguments.ts";
 import { SUBMIT_REQUEST_CHARS_MAX } from "../../actors/job/submitting/submit_call.ts";
 import {
   checkOf,
@@ -31,7 +32,7 @@ import {
   lostIfRepeated,
   type ValueLimit,
 } from "../attempt/json.ts";
-import { Date, JSON, Object, Promise } from "../attempt/primordials.ts";
+import { Date, JSON, Promise } from "../attempt/primordials.ts";
 import { withKey, withoutKey } from "../../actors/job/attempt/keys.ts";
 import { undoOf } from "../steps/options.ts";
 import type { Backoff } from "../steps/parts.ts";
@@ -257,14 +258,9 @@ function optionsOf<Options extends object>(
   known?: readonly string[],
 ): Partial<Options> {
   if (options === undefined) return {};
-  if (typeof options !== "object" || options === null) {
-    throw new TypeError("the options must be an object");
-  }
-  const unknown = known && Object.keys(options).find((key) => !known.includes(key));
-  if (unknown === undefined) return options;
-  throw new TypeError(
-    `there is no option ${JSON.stringify(unknown)}, only ${known?.join(", ")}`,
-  );
+  const problem = optionsProblem(options, known);
+  if (problem !== undefined) throw new TypeError(problem);
+  return options;
 }
 
 function timeOf(when: unknown, what: string): WaitTime {

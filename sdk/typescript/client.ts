@@ -14,6 +14,7 @@
  * Not here: submitting (client/submitter.ts), what is repeated when (client/requester.ts), waiting (client/job_handle.ts).
  * @module
  */
+import { checkArguments, checkMethods, SIGNAL, VALUE } from "../../runtime/arguments.ts";
 import { withDeclaredRule } from "../../handler/attempt/item_options.ts";
 import { handlerName } from "../../handler/attempt/names.ts";
 import { sentSignalOf } from "../../handler/attempt/sent_signal.ts";
@@ -165,6 +166,18 @@ type HandleOf<Handler> = JobHandle<PayloadOf<Handler>, ResultOf<Handler>>;
 type BulkNames = readonly (AnyDefinition | string)[];
 type BulkOptions = Omit<SubmitOptions, "idempotencyKey" | "signal">;
 
+const CLIENT_OPTIONS: Readonly<Record<keyof ClientOptions, true>> = {
+  url: true,
+  key: true,
+  fetch: true,
+  batch: true,
+  attempts: true,
+  outage: true,
+  bigint: true,
+  wait: true,
+  random: true,
+};
+
 /**
  * What became of one of many submissions. `exists`: another job of yours has its id; `refused`: also when others have
  * it. `unknown`: it may have been accepted; submit it again with this `id`, which is null if it shares a key and
@@ -194,6 +207,7 @@ export function createClient<Handlers extends object = AnyHandlers>(
   options: RequesterOptions,
 ): Client<Handlers>;
 export function createClient<Handlers extends object>(options: ClientOptions): Client<Handlers> {
+  checkArguments("createClient", [VALUE], [...arguments]);
   return new Client<Handlers>(options);
 }
 
@@ -226,6 +240,7 @@ export class Client<Handlers extends object = Unchecked> {
   // For `ConstructorParameters`, whose `url` programs read as text.
   constructor(options: RequesterOptions);
   constructor(options: ClientOptions) {
+    checkArguments("createClient", [CLIENT_OPTIONS], [options]);
     const refusal = compatRefusal();
     if (refusal !== undefined) throw new TypeError(refusal);
     this.#requester = new Requester(options);
@@ -640,6 +655,22 @@ export class Client<Handlers extends object = Unchecked> {
     }
   }
 }
+
+checkMethods(Client.prototype, { title: "client" }, {
+  submit: [VALUE, VALUE, VALUE],
+  submitIn: [VALUE, VALUE, VALUE, VALUE],
+  submitMany: [VALUE, SIGNAL],
+  job: [VALUE],
+  findUnique: [VALUE, { ...SIGNAL, queue: true }],
+  cancelUnique: [VALUE, { ...SIGNAL, queue: true }],
+  jobs: [VALUE],
+  matching: [VALUE],
+  counts: [{ queue: true, waitingFor: true }],
+  history: [VALUE],
+  workers: [],
+  events: [{ ...SIGNAL, after: true, filter: true }],
+  backup: [SIGNAL],
+});
 
 /** How a job of a list is sent. Programs without types can give it fields that only `submit` understands. */
 function wayOf(job: ListedJob): "bulk" | "serial" | "alone" {

@@ -8,6 +8,7 @@
  * Handlers and their `ctx` are those of the handlers folder: both use the code in handler/attempt/.
  * @module
  */
+import { checkArguments, checkMethods, VALUE } from "../../runtime/arguments.ts";
 import { Events } from "./worker/events.ts";
 import type { GivenOptions, Worker } from "./worker/options.ts";
 import { replay } from "./worker/replay.ts";
@@ -29,6 +30,7 @@ export type {
 export function createWorker<Use extends unknown = "call">(
   options: GivenOptions<Use>,
 ): Worker {
+  checkArguments("createWorker", [VALUE], [...arguments]);
   const settings = settingsOf(options);
   const events = new Events(settings);
   let current: { readonly session: Session; readonly started: Promise<void> } | undefined;
@@ -79,5 +81,15 @@ export function createWorker<Use extends unknown = "call">(
       await stopped;
     },
   };
+  checkMethods(worker, { title: "worker" }, {
+    on: [VALUE, VALUE],
+    off: [VALUE, VALUE],
+    start: [],
+    stop: [{ timeout: true }],
+    pause: [],
+    resume: [],
+    setConcurrency: [VALUE],
+    replay: [{ timeout: true }],
+  });
   return worker;
 }

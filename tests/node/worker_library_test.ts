@@ -353,7 +353,7 @@ Deno.test("createWorker says what is wrong with its options", () => {
     [{ concurrency: 0 }, /`concurrency`/],
     [{ lease: 15 }, /`lease`/],
     [{ library: "x".repeat(151) }, /`library` must be text of up to 150/],
-    [{ queue: "mail" }, /unknown option `queue`/],
+    [{ queue: "mail" }, /no option "queue"/],
     [{ middleware: () => {} }, /`middleware` must be a list/],
     [{ logger: () => {} }, /`logger` must have/],
     [{ handlers: [] }, /at least one handler/],

@@ -231,7 +231,10 @@ Deno.test("a count that can't apply a step, its period or another filter is refu
   await assert.rejects(reader.matching(filter).count(), { status: 403 });
   await assert.rejects(client.matching(filter).tenants(), /can't apply fromStep, stepBefore: use/);
   await assert.rejects(client.matching({ where: [] }).count(), /where is an empty list/);
-  await assert.rejects(client.counts({ name: "far" } as never), /\/jobs\/matches|client\.matching/);
+  await assert.rejects(
+    client.counts({ name: "far" } as never),
+    /"name", only queue and waitingFor/,
+  );
 });
 
 Deno.test("Python's list of jobs has every filter of its route", () => {

@@ -124,6 +124,7 @@ export const LAYERS: readonly Layer[] = [
       "handler/attempt/names.ts",
       "handler/attempt/sent_signal.ts",
       "handler/attempt/plain_value.ts",
+      "runtime/arguments.ts",
       "runtime/environment_driver.ts",
       "runtime/json/values.ts",
       "runtime/whole_delay.ts",

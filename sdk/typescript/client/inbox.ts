@@ -2,6 +2,7 @@
  * The failures inbox, and the rules and channels of alerts, as calls.
  * @module
  */
+import { checkMethods, VALUE } from "../../../runtime/arguments.ts";
 import type {
   AlertChannel,
   AlertChannelRequest,
@@ -44,6 +45,12 @@ export class FailureInbox {
   }
 }
 
+checkMethods(FailureInbox.prototype, { title: "client.failures" }, {
+  list: [VALUE],
+  get: [VALUE],
+  silence: [VALUE, VALUE],
+});
+
 /** The rules, or the channels, of alerts. Each call rejects as `Requester.send` does. */
 export class AlertSettings<Asked, Shown> {
   constructor(private readonly requester: Requester, private readonly what: "rules" | "channels") {}
@@ -71,6 +78,12 @@ export class AlertSettings<Asked, Shown> {
   }
 }
 
+checkMethods(AlertSettings.prototype, { title: "client.alerts.…" }, {
+  list: [],
+  put: [VALUE, VALUE],
+  delete: [VALUE],
+});
+
 /** Alerts. Each call rejects as `Requester.send` does. */
 export class Alerts {
   /** Which events go where. */
@@ -88,3 +101,7 @@ export class Alerts {
     return await this.requester.call("POST", "/alerts/test", { channel });
   }
 }
+
+checkMethods(Alerts.prototype, { title: "client.alerts" }, {
+  test: [VALUE],
+});

@@ -5,6 +5,7 @@
  * cut costs time, and polling takes its place.
  * @module
  */
+import { checkMethods, SIGNAL, VALUE } from "../../../runtime/arguments.ts";
 import { signalName } from "../../../handler/attempt/names.ts";
 import { withWholeDelay } from "../../../runtime/whole_delay.ts";
 import { segment, withQuery } from "./address.ts";
@@ -431,6 +432,39 @@ export class JobHandle<Payload = unknown, Result = unknown> {
     return false;
   }
 }
+
+checkMethods(JobHandle.prototype, { title: "job" }, {
+  get: [SIGNAL],
+  result: [SIGNAL],
+  ended: [SIGNAL],
+  events: [SIGNAL],
+  stream: [{ ...SIGNAL, after: true }],
+  emitted: [SIGNAL],
+  streamResponse: [VALUE],
+  logs: [{ ...SIGNAL, after: true, limit: true }],
+  timeline: [SIGNAL],
+  signal: [VALUE, VALUE, { ...SIGNAL, key: true, idempotencyKey: true }],
+  dropSignals: [VALUE, { ...SIGNAL, key: true, olderThan: true }],
+  runNow: [SIGNAL],
+  cancel: [SIGNAL],
+  revoke: [SIGNAL],
+  retry: [{
+    ...SIGNAL,
+    payload: true,
+    fromStart: true,
+    acceptChange: true,
+    resumeFlow: true,
+    keepTime: true,
+    fromStep: true,
+    fromTurn: true,
+    rerunId: true,
+    onlyItems: true,
+    onlyFailed: true,
+  }],
+  update: [VALUE, SIGNAL],
+  amend: [VALUE, SIGNAL],
+  purge: [{ ...SIGNAL, descendants: true, cancelDependents: true, onWarning: true }],
+});
 
 /** A bare 404 for a job that there was says neither what became of it nor what to do. */
 function deletedOr(error: unknown, id: string, submission: Submission | undefined): unknown {

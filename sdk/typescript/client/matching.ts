@@ -2,6 +2,7 @@
  * Matching: counts the jobs of a filter, and applies commands to them.
  * @module
  */
+import { checkMethods, VALUE } from "../../../runtime/arguments.ts";
 import { type ActionCounts, merged, NO_COUNTS, sumOf } from "./action_counts.ts";
 import { segment, withQuery } from "./address.ts";
 import type { JobActionAnswer, JobMatches, WaitCount } from "./api_types.ts";
@@ -175,3 +176,15 @@ export class MatchingJobs {
     }
   }
 }
+
+checkMethods(MatchingJobs.prototype, {
+  title: "client.matching(…)",
+  advice: "Options such as dryRun belong in the filter: client.matching({ …, dryRun: true })",
+}, {
+  count: [],
+  waits: [],
+  tenants: [],
+  priorities: [],
+  apply: [VALUE],
+  progress: [VALUE],
+});

@@ -2,6 +2,7 @@
  * Resources: schedules, flows and queues, as calls by their ids.
  * @module
  */
+import { checkMethods, VALUE } from "../../../runtime/arguments.ts";
 import { withWholeDelay } from "../../../runtime/whole_delay.ts";
 import { segment, withQuery } from "./address.ts";
 import type * as api from "./api_types.ts";
@@ -84,6 +85,18 @@ export class Schedules<Handlers = AnyHandlers> {
   }
 }
 
+checkMethods(Schedules.prototype, { title: "client.schedules" }, {
+  put: [VALUE, VALUE],
+  get: [VALUE],
+  list: [VALUE],
+  delete: [VALUE],
+  pause: [VALUE, VALUE],
+  resume: [VALUE],
+  trigger: [VALUE, { unlessRunSince: true }],
+  next: [VALUE, VALUE],
+  preview: [VALUE],
+});
+
 /** Flows. Each call rejects as `Requester.send` does. */
 export class Flows<Handlers = AnyHandlers> {
   readonly #requester: Requester;
@@ -143,6 +156,16 @@ export class Flows<Handlers = AnyHandlers> {
     return retried;
   }
 }
+
+checkMethods(Flows.prototype, { title: "client.flows" }, {
+  submit: [VALUE],
+  get: [VALUE],
+  list: [VALUE],
+  parents: [VALUE, VALUE],
+  detach: [VALUE, VALUE],
+  cancel: [VALUE],
+  retry: [VALUE],
+});
 
 /** Queues. Each call rejects as `Requester.send` does. */
 export class Queues {
@@ -207,6 +230,17 @@ export class Queues {
   }
 }
 
+checkMethods(Queues.prototype, { title: "client.queues" }, {
+  list: [],
+  get: [VALUE],
+  put: [VALUE, VALUE],
+  // The compiler sees only the last overload.
+  reset: [VALUE, VALUE] as never,
+  cooldown: [VALUE, VALUE],
+  pauseAll: [{ namespace: true, for: true }],
+  resumeAll: [{ namespace: true }],
+});
+
 /** API keys. Each call rejects as `Requester.send` does. */
 export class Keys {
   readonly #requester: Requester;
@@ -236,6 +270,13 @@ export class Keys {
   }
 }
 
+checkMethods(Keys.prototype, { title: "client.keys" }, {
+  list: [],
+  create: [VALUE, VALUE],
+  change: [VALUE, VALUE],
+  revoke: [VALUE],
+});
+
 /** The handlers of the node that is asked. Each call rejects as `Requester.send` does. */
 export class NodeHandlers {
   constructor(private readonly requester: Requester) {}
@@ -250,6 +291,11 @@ export class NodeHandlers {
     return await this.requester.call("POST", "/handlers/reload");
   }
 }
+
+checkMethods(NodeHandlers.prototype, { title: "client.handlers" }, {
+  get: [],
+  reload: [],
+});
 
 function schedule(id: string): string {
   return `/schedule/${segment(id)}`;

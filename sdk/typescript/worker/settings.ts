@@ -2,6 +2,7 @@
  * Settings: checks the options of `createWorker`, and its handlers by the rules of the handlers folder.
  * @module
  */
+import { optionsProblem } from "../../../runtime/arguments.ts";
 import { setImmediate } from "node:timers";
 import { addressesOf, hasStrayComma } from "../client/addresses.ts";
 import { compatRefusal } from "../../../runtime/environment_driver.ts";
@@ -90,8 +91,8 @@ export interface Settings {
 /** Throws a `TypeError` that says what is wrong. */
 export function settingsOf<Use>(options: GivenOptions<Use>): Settings {
   const { url, key, queues, name, defaults, concurrency = CONCURRENCY_DEFAULT } = options;
-  const unknown = Object.keys(options).find((one) => !OPTIONS.includes(one as "url"));
-  check(unknown === undefined, `unknown option \`${unknown}\`; there are ${OPTIONS.join(", ")}`);
+  const problem = optionsProblem(options, OPTIONS);
+  if (problem !== undefined) fail(problem);
   const refusal = compatRefusal();
   if (refusal !== undefined) throw new TypeError(refusal);
   const urls = addressesOf(url);
