@@ -8,6 +8,7 @@ import { expiry, reruns } from "./changes.ts";
 import type { Checker } from "./checker.ts";
 import { breaches, noted } from "./deadlines.ts";
 import { fires, overlaps, skips } from "./fires.ts";
+import { itemOptions } from "./item_options.ts";
 import { itemOrder } from "./item_order.ts";
 import { items } from "./items.ts";
 import { promised } from "./promised.ts";
@@ -63,6 +64,7 @@ export const CHECKERS: readonly Checker[] = [
   covered,
   keyOrder,
   items,
+  itemOptions,
   itemOrder,
   breaches,
   noted,

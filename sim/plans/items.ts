@@ -10,7 +10,7 @@ import {
 } from "../../actors/job/spec.ts";
 import type { Random } from "../world/random.ts";
 import { ORDERED_QUEUE } from "./ordered_keys.ts";
-import { GATHERER, type ItemPayload, ORDERED_GATHERER } from "./planned_item.ts";
+import { GATHERER, type ItemPayload, optionsText, ORDERED_GATHERER } from "./planned_item.ts";
 import type { PlannedChange, PlannedJob } from "./planned_job.ts";
 
 /** Items that are sent in one request. */
@@ -41,6 +41,17 @@ const COMMANDS: readonly PlannedBatch["command"][] = [
   { command: "run-now" },
   { command: "update", changes: { priority: 7 } },
   { command: "update", changes: { delayMs: 900 } },
+];
+
+/** What a sender may ask for beside the options of its group. */
+const OPTIONS: readonly Partial<PlannedSender["spec"]>[] = [
+  { priority: 4 },
+  { tags: ["user:1"] },
+  { tags: ["user:2"] },
+  { delivery: "at-most-once" },
+  { retry: { ...RETRY_DEFAULT, attempts: 2, baseMs: 100 } },
+  { expiry: { afterMs: 300 } },
+  { expiry: { afterMs: 60_000 } },
 ];
 
 /** `atMs` draws a time to begin. */
@@ -109,7 +120,9 @@ function senderOf(
   const naming = random.pick(["own", "own", "idempotent", "none"] as const);
   const pauseMs = random.pick([0, 20, 300]);
   let number = 0;
-  const item = () => ({ sender: name, number: number++, group, size: rule.size });
+  const own = { ...spec, concurrencyKey, ...random.chance(0.5) && random.pick(OPTIONS) };
+  const options = optionsText(own);
+  const item = () => ({ sender: name, number: number++, group, size: rule.size, options });
   const batch = (): PlannedBatch => ({
     items: Array.from({ length: random.int(1, rule.size === 1 ? 2 : 4) }, item),
     afterMs: random.int(0, pauseMs),
@@ -120,7 +133,7 @@ function senderOf(
     command: random.chance(0.05) ? random.pick(COMMANDS) : undefined,
   });
   const batches = Array.from({ length: random.int(4, 14) }, batch);
-  return { atMs, naming, spec: { ...spec, concurrencyKey, tags: [name] }, rule, batches };
+  return { atMs, naming, spec: own, rule, batches };
 }
 
 function gathererOf(id: string, atMs: number): PlannedJob {
