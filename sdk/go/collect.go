@@ -5,13 +5,14 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"regexp"
 	"time"
 )
 
 // Collect adds the payload as an item to a list, which runs as one job. The list takes items until that job starts
 // or it is full. A submitted item gets the id and the result of its list's job.
 type Collect struct {
-	Key  string        // only items with the same key share a list, such as those of one user
+	Key  string        // only items with the same key and options share a list, such as those of one user
 	Wait time.Duration // the list is due this long after its first item
 	Size int           // a list with so many items is due at once; default and maximum: 1,000
 
@@ -29,6 +30,14 @@ type Collected struct {
 	Count int    `json:"count"`
 	Size  int    `json:"size"` // the most items that it takes
 	Open  bool   `json:"open"` // it still takes items
+}
+
+// listID matches the ids of collected lists. No other job's id has that form.
+var listID = regexp.MustCompile(`^c[\w-]{43}@[^@/]+$`)
+
+func errCommandOnItem(id string) error {
+	return fmt.Errorf("orrery: this is the handle of an item, and a command would hit all items of its list %s. "+
+		"To command the whole list, use the handle from JobType.Job", id)
 }
 
 // HandleList is [JobType.Handle] for a JobType with Collect. run always gets a list: a job from before

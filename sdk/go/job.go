@@ -154,11 +154,13 @@ func (c *Client) Jobs(ctx context.Context, filter url.Values) iter.Seq2[*Job, er
 	}
 }
 
-// JobHandle reads, changes and waits for one job, whose result is an R.
+// JobHandle reads, changes and waits for one job, whose result is an R. The handle from the submission of an item
+// only reads its list: a command fails, because it would hit the other items. [JobType.Job] commands the list.
 type JobHandle[R any] struct {
 	Accepted
 	client   *Client
 	isSignal bool // it is from the submission of a signal
+	isItem   bool // it is from the submission of an item
 }
 
 // Get returns the job as it is now.
@@ -258,14 +260,12 @@ func (h *JobHandle[R]) Cancel(ctx context.Context) (*Job, error) {
 			return job, nil
 		}
 	}
-	h.warnOfList(ctx, "cancelled", job, res)
 	return job, err
 }
 
 // Revoke cancels the job unless it has started or finished, and returns it either way.
 func (h *JobHandle[R]) Revoke(ctx context.Context) (*Job, error) {
-	job, res, err := h.call(ctx, request{method: http.MethodPost, path: "/revoke", repeatable: true, harmfulLate: true})
-	h.warnOfList(ctx, "revoked", job, res)
+	job, _, err := h.call(ctx, request{method: http.MethodPost, path: "/revoke", repeatable: true, harmfulLate: true})
 	return job, err
 }
 
@@ -312,30 +312,17 @@ func (h *JobHandle[R]) retry(ctx context.Context, body []byte) (*Job, error) {
 	if err != nil {
 		return nil, err
 	}
-	return job, h.warn(ctx, "retried", res)
-}
-
-// warn logs the warnings in the response to a command. done completes "the job was".
-func (h *JobHandle[R]) warn(ctx context.Context, done string, res response) error {
 	var accepted Accepted
-	err := h.client.read(res, &accepted)
+	err = h.client.read(res, &accepted)
 	for _, warning := range accepted.Warnings {
-		slog.WarnContext(ctx, "orrery: the job was "+done+", but "+warning, "job", h.ID)
+		slog.WarnContext(ctx, "orrery: the job was retried, but "+warning, "job", h.ID)
 	}
-	return err
-}
-
-// warnOfList does that for a list, because this handle may be meant as that of one item. job may be nil.
-func (h *JobHandle[R]) warnOfList(ctx context.Context, done string, job *Job, res response) {
-	if job != nil && job.Collected != nil {
-		_ = h.warn(ctx, done, res) // the response has been read once already
-	}
+	return job, err
 }
 
 // RunNow runs a scheduled or retrying job now.
 func (h *JobHandle[R]) RunNow(ctx context.Context) (*Job, error) {
-	job, res, err := h.call(ctx, request{method: http.MethodPost, path: "/run"})
-	h.warnOfList(ctx, "started", job, res)
+	job, _, err := h.call(ctx, request{method: http.MethodPost, path: "/run"})
 	return job, err
 }
 
@@ -368,6 +355,9 @@ func (h *JobHandle[R]) Logs(ctx context.Context) ([]string, error) {
 
 // call sends a request whose path is relative to the job's.
 func (h *JobHandle[R]) call(ctx context.Context, req request) (*Job, response, error) {
+	if h.isItem && req.method != http.MethodGet {
+		return nil, response{}, errCommandOnItem(h.ID)
+	}
 	path, err := pathOf("job", h.ID)
 	if err != nil {
 		return nil, response{}, err

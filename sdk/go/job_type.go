@@ -146,7 +146,8 @@ func (t JobType[P, R]) Submit(ctx context.Context, client *Client, payload P, op
 	if err != nil {
 		return nil, err
 	}
-	return &JobHandle[R]{Accepted: accepted, client: client, isSignal: job.Options.sendsSignal()}, nil
+	isSignal, isItem := job.Options.sendsSignal(), listID.MatchString(accepted.ID)
+	return &JobHandle[R]{Accepted: accepted, client: client, isSignal: isSignal, isItem: isItem}, nil
 }
 
 // SubmitOnCompletion, called in a handler, submits a job that is created in the same commit that

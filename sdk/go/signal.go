@@ -84,6 +84,9 @@ func (h *JobHandle[R]) DropSignals(ctx context.Context, name string, options *Dr
 }
 
 func (h *JobHandle[R]) signalPath(name string) (string, error) {
+	if h.isItem {
+		return "", errCommandOnItem(h.ID)
+	}
 	jobPath, err := pathOf("job", h.ID)
 	if err != nil {
 		return "", err

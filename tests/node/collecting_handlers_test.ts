@@ -14,7 +14,7 @@ async function assertGetsLists(client: Client, name: string): Promise<void> {
   assert.deepEqual(await jobs[2]!.result(), [1, [2], null], name);
   const whole = await client.submit(name, [1, 2], { collect: false });
   assert.deepEqual(await whole.result(), [1, 2], name);
-  const edited = await client.submit(name, 1);
+  const edited = client.job((await client.submit(name, 1)).id);
   await edited.cancel();
   await edited.retry({ payload: "alone" });
   assert.deepEqual(await edited.result(), ["alone"], name);

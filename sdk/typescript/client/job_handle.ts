@@ -20,6 +20,7 @@ import {
   RefusedError,
 } from "./failures.ts";
 import type { BodyOf, IfOptional, InPlaceOfName, Signal, ValueFor } from "./handler_types.ts";
+import { isListId } from "./job_ids.ts";
 import { followStream, keptAfter, type StreamChunk, type StreamEvent } from "./job_stream.ts";
 import { purgeWithOptions } from "./matching.ts";
 import { newKey } from "./random_key.ts";
@@ -65,7 +66,10 @@ export interface Submission {
   readonly isSignal?: boolean;
 }
 
-/** A job that may be waited for, followed and changed. Every call rejects as `Requester.send` does. */
+/**
+ * A job that may be waited for, followed and changed. Every call rejects as `Requester.send` does. The handle from the
+ * submission of an item only reads its list: a command rejects with a `TypeError`, because it would hit the other items.
+ */
 export class JobHandle<Payload = unknown, Result = unknown> {
   /**
    * Set when the job was there before: `kept` is another submission's job as it is, which has got the signal if there
@@ -217,7 +221,7 @@ export class JobHandle<Payload = unknown, Result = unknown> {
     body: unknown = null,
     { key, idempotencyKey = newKey(), signal }: SignalOptions = {},
   ): Promise<void> {
-    const path = withQuery(`${this.#path}/signal/${segment(signalName(name))}`, { key });
+    const path = withQuery(`${this.#commandPath}/signal/${segment(signalName(name))}`, { key });
     const headers = { "idempotency-key": idempotencyKey };
     const answer = await this.#requester.send<
       { readonly warnings?: readonly string[] } | undefined
@@ -242,7 +246,7 @@ export class JobHandle<Payload = unknown, Result = unknown> {
       readonly olderThan?: string | number | undefined;
     } = {},
   ): Promise<number> {
-    const path = withQuery(`${this.#path}/signal/${segment(signalName(name))}`, {
+    const path = withQuery(`${this.#commandPath}/signal/${segment(signalName(name))}`, {
       key,
       olderThan,
     });
@@ -253,13 +257,13 @@ export class JobHandle<Payload = unknown, Result = unknown> {
 
   /** Runs a scheduled or retrying job now. */
   async runNow({ signal }: CallOptions = {}): Promise<Job<Payload, Result>> {
-    return await this.#command("started", { method: "POST", path: `${this.#path}/run`, signal });
+    return await this.#ask({ method: "POST", path: `${this.#commandPath}/run`, signal });
   }
 
   /** Cancels it; resolves with the job. A running attempt is stopped after that. */
   async cancel({ signal }: CallOptions = {}): Promise<Job<Payload, Result>> {
     try {
-      return await this.#command("cancelled", { method: "DELETE", path: this.#path, signal });
+      return await this.#ask({ method: "DELETE", path: this.#commandPath, signal });
     } catch (error) {
       // The answer to an earlier attempt was lost: it may have done what was asked.
       if (!(error instanceof RefusedError && error.status === 409 && error.doubtful)) throw error;
@@ -271,9 +275,9 @@ export class JobHandle<Payload = unknown, Result = unknown> {
 
   /** Cancels it unless it has started or finished; resolves with the job either way. */
   async revoke({ signal }: CallOptions = {}): Promise<Job<Payload, Result>> {
-    return await this.#command("revoked", {
+    return await this.#ask({
       method: "POST",
-      path: `${this.#path}/revoke`,
+      path: `${this.#commandPath}/revoke`,
       repeatable: true,
       isHarmfulLate: true,
       signal,
@@ -314,11 +318,13 @@ export class JobHandle<Payload = unknown, Result = unknown> {
     const isPlain = Object.values(json).every((value) => value === undefined);
     const job = await this.#ask({
       method: "POST",
-      path: `${this.#path}/retry`,
+      path: `${this.#commandPath}/retry`,
       ...(!isPlain && { json }),
       signal,
     });
-    this.#warn("retried", job);
+    for (const text of job.warnings ?? []) {
+      console.warn(`orrery: job ${this.id} was retried, but ${text}`);
+    }
     return job;
   }
 
@@ -328,14 +334,14 @@ export class JobHandle<Payload = unknown, Result = unknown> {
     { signal }: CallOptions = {},
   ): Promise<Job<Payload, Result>> {
     const json = withWholeDelay(changes);
-    return await this.#command("changed", { method: "PATCH", path: this.#path, json, signal });
+    return await this.#ask({ method: "PATCH", path: this.#commandPath, json, signal });
   }
 
   /** Sets its payload, status or checkpoint, or adds to its log, in any state. A running attempt doesn't notice. */
   async amend(json: JobAmendment, { signal }: CallOptions = {}): Promise<Job<Payload, Result>> {
-    return await this.#command("amended", {
+    return await this.#ask({
       method: "POST",
-      path: `${this.#path}/amend`,
+      path: `${this.#commandPath}/amend`,
       json,
       signal,
     });
@@ -354,25 +360,13 @@ export class JobHandle<Payload = unknown, Result = unknown> {
       readonly onWarning?: (text: string) => void;
     } = {},
   ): Promise<void> {
-    const request = { method: "POST", path: `${this.#path}/purge`, signal } as const;
+    const request = { method: "POST", path: `${this.#commandPath}/purge`, signal } as const;
     const { warnings = [], starts } = descendants || cancelDependents
       ? await purgeWithOptions(this.#requester, this.id, { descendants, cancelDependents, signal })
       : (await this.#requester.send<PurgedJob>(request)).body;
     for (const text of starts ? [...warnings, `it starts ${starts.join(", ")}`] : warnings) {
       onWarning(`orrery: purge of job ${this.id}: ${text}`);
     }
-  }
-
-  /** Logs the node's warnings for a list, because this handle may be meant as that of one item. */
-  async #command(done: string, request: ApiRequest): Promise<Job<Payload, Result>> {
-    const job = await this.#ask(request);
-    if (job.collected) this.#warn(done, job);
-    return job;
-  }
-
-  /** `done` completes "the job was". */
-  #warn(done: string, { warnings = [] }: Pick<Job, "warnings">): void {
-    for (const text of warnings) console.warn(`orrery: job ${this.id} was ${done}, but ${text}`);
   }
 
   async #ask(request: ApiRequest): Promise<Job<Payload, Result>> {
@@ -404,6 +398,14 @@ export class JobHandle<Payload = unknown, Result = unknown> {
 
   get #path(): string {
     return `/job/${segment(this.id)}`;
+  }
+
+  get #commandPath(): string {
+    if (this.#submission === undefined || !isListId(this.id)) return this.#path;
+    throw new TypeError(
+      `this is the handle of an item, and a command would hit all items of its list ${this.id}. ` +
+        "To command the whole list, use client.job(id)",
+    );
   }
 
   get #events(): string {

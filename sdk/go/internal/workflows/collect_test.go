@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
-	"sync"
 	"testing"
 	"time"
 
@@ -91,40 +89,25 @@ func TestAHandlerThatRequiresAKeyTakesNoItemWithoutOne(t *testing.T) {
 	contains(t, fmt.Sprint(err), "declares requireKey")
 }
 
-// sharedLog is read while the tests that run beside this one write to it.
-type sharedLog struct {
-	mutex sync.Mutex
-	text  []byte
-}
-
-func (l *sharedLog) Write(line []byte) (int, error) {
-	l.mutex.Lock()
-	defer l.mutex.Unlock()
-	l.text = append(l.text, line...)
-	return len(line), nil
-}
-
-func (l *sharedLog) String() string {
-	l.mutex.Lock()
-	defer l.mutex.Unlock()
-	return string(l.text)
-}
-
-func TestACommandOnAnItemSaysThatItHitsTheOthers(t *testing.T) {
+func TestTheHandleOfAnItemRefusesCommands(t *testing.T) {
 	s := newScene(t)
-	var logged sharedLog
-	before := slog.Default()
-	slog.SetDefault(slog.New(slog.NewTextHandler(&logged, nil)))
-	t.Cleanup(func() { slog.SetDefault(before) })
-	digest := s.collecting(listVisits)
-	for done, command := range map[string]func(*orrery.JobHandle[string], context.Context) (*orrery.Job, error){
-		"cancelled": (*orrery.JobHandle[string]).Cancel,
-		"revoked":   (*orrery.JobHandle[string]).Revoke,
-		"started":   (*orrery.JobHandle[string]).RunNow,
-	} {
-		options := &orrery.SubmitOptions{Collect: &orrery.Collect{Key: done}}
-		must(digest.Submit(t.Context(), s.client, visit{"a"}, options))
-		must(command(must(digest.Submit(t.Context(), s.client, visit{"b"}, options)), t.Context()))
-		contains(t, logged.String(), "was "+done+", but the job is a list of 2 items")
+	ctx, digest := t.Context(), s.collecting(listVisits)
+	byName := orrery.JobType[visit, string]{Name: digest.Name}
+	first := must(digest.Submit(ctx, s.client, visit{"a"}, nil))
+	second := must(byName.Submit(ctx, s.client, visit{"b"}, &orrery.SubmitOptions{Collect: digest.Collect}))
+	const refusal = "would hit all items of its list"
+	for _, item := range []*orrery.JobHandle[string]{first, second} {
+		for _, command := range []func(context.Context) (*orrery.Job, error){item.Cancel, item.Revoke, item.RunNow, item.Retry} {
+			_, err := command(ctx)
+			contains(t, fmt.Sprint(err), refusal)
+		}
+		contains(t, fmt.Sprint(item.Signal(ctx, "go", nil, nil)), refusal)
+		_, err := item.DropSignals(ctx, "go", nil)
+		contains(t, fmt.Sprint(err), refusal)
 	}
+	equal(t, must(first.Get(ctx)).State, orrery.StateScheduled)
+	must(digest.Job(s.client, first.ID).RunNow(ctx))
+	s.replaceWorker()
+	s.job = second
+	equal(t, must(second.Result(ctx)), "[{a} {b}]")
 }

@@ -1,5 +1,6 @@
 """Typed items and lists on a real node. The conformance suite has the cases of all languages."""
 
+import asyncio
 import uuid
 from collections.abc import Sequence
 from dataclasses import dataclass
@@ -109,7 +110,7 @@ def test_a_trial_replay_gets_lists() -> None:
         assert orrery.Worker([digest]).replay().replayed == 2
         assert sorted(seen, key=len) == [EVENTS[:1], EVENTS]
         for job in jobs[:2]:
-            job.cancel()
+            client.job(job.id).cancel()
 
 
 def test_a_handler_that_requires_a_key_takes_no_item_without_one() -> None:
@@ -125,24 +126,40 @@ def test_a_handler_that_requires_a_key_takes_no_item_without_one() -> None:
                 client.submit(digest.name, EVENTS[2])
 
 
-@pytest.mark.parametrize(
-    "command",
-    [
-        orrery.JobHandle.cancel,
-        orrery.JobHandle.revoke,
-        orrery.JobHandle.run_now,
-        lambda job: job.update(priority=9),
-    ],
-)
-def test_a_command_on_an_item_says_that_it_hits_the_others(
-    command: Any, caplog: pytest.LogCaptureFixture
-) -> None:
+COMMANDS: list[Any] = [
+    lambda job: job.cancel(),
+    lambda job: job.revoke(),
+    lambda job: job.run_now(),
+    lambda job: job.retry(),
+    lambda job: job.purge(),
+    lambda job: job.update(priority=9),
+    lambda job: job.signal("go"),
+    lambda job: job.drop_signals("go"),
+]
+
+
+def test_the_handle_of_an_item_refuses_commands() -> None:
     digest = collecting()
-    with orrery.Client() as client:
-        command(client.submit(digest, EVENTS[0], collect={"key": "alone"}))
-        assert "is a list" not in caplog.text
-        command([client.submit(digest, one) for one in EVENTS[:2]][1])
-        assert caplog.text.count("the job is a list of 2 items, and this applies to all") == 1
+    refusal = "would hit all items of its list"
+
+    async def refuses_too() -> None:
+        async with orrery.AsyncClient() as client:
+            item = await client.submit(digest, EVENTS[0], collect={"key": "async"})
+            for command in COMMANDS:
+                with pytest.raises(TypeError, match=refusal):
+                    await command(item)
+            await client.job(item.id).cancel()
+
+    with orrery.Client() as client, orrery.Worker([digest]):
+        assert result_of(client.submit(digest.whole_list, [])) == []
+        items = [client.submit(digest, EVENTS[0]), client.submit(digest.name, EVENTS[1])]
+        for item in items:
+            for command in COMMANDS:
+                with pytest.raises(TypeError, match=refusal):
+                    command(item)
+        client.job(items[0].id).run_now()
+        assert result_of(items[1]) == [1, 2]
+    asyncio.run(refuses_too())
 
 
 def test_submit_many_returns_the_warnings() -> None:

@@ -22,7 +22,17 @@ from .._protocol.tls import client_tls
 from .._upgrades import refuse_compat_variable
 from .._values.durations import Duration
 from .batcher import Batcher
-from .calls import Call, Calls, End, Outcome, Request, Submitted, job_path, refuse_to_wait
+from .calls import (
+    Call,
+    Calls,
+    End,
+    Outcome,
+    Request,
+    Submitted,
+    id_to_command,
+    job_path,
+    refuse_to_wait,
+)
 from .end_watcher import EndWatcher
 from .failover import transport_to
 from .job_filter import JobFilter, TakesFilters, list_query
@@ -225,6 +235,7 @@ class AsyncJobHandle(Generic[R]):
         self.warnings = submitted.warnings
         """Possible mistakes in the submission."""
         self._is_signal = submitted.is_signal
+        self._is_item = submitted.is_item
         self._client = client._or_stand_in()
         self._calls = client._calls
         self._handler = handler
@@ -283,7 +294,7 @@ class AsyncJobHandle(Generic[R]):
         With `key`, only the wait that has this key takes it. The job takes one signal with the same
         name and `idempotency_key`, which the client's own retries don't need.
         """
-        await self._client._run(self._calls.signal(self.id, name, body, idempotency_key, key))
+        await self._client._run(self._calls.signal(self._target, name, body, idempotency_key, key))
 
     async def drop_signals(
         self, name: str, *, key: Key | None = None, older_than: Duration | None = None
@@ -292,7 +303,7 @@ class AsyncJobHandle(Generic[R]):
 
         With `key`, only those with this key. With `older_than`, only those of at least this age.
         """
-        return await self._client._run(self._calls.drop_signals(self.id, name, key, older_than))
+        return await self._client._run(self._calls.drop_signals(self._target, name, key, older_than))
 
     async def timeline(self) -> Any:
         """Its steps, waits and children in order, as `GET /job/{id}/timeline` answers."""
@@ -300,11 +311,11 @@ class AsyncJobHandle(Generic[R]):
 
     async def cancel(self) -> Job:
         """Cancels it. A running attempt is stopped afterwards."""
-        return await self._client._run(self._calls.cancel(self.id))
+        return await self._client._run(self._calls.cancel(self._target))
 
     async def revoke(self) -> Job:
         """Cancels it unless it has started or finished, and returns it either way."""
-        return await self._client._run(self._calls.revoke(self.id))
+        return await self._client._run(self._calls.revoke(self._target))
 
     async def retry(
         self,
@@ -336,25 +347,29 @@ class AsyncJobHandle(Generic[R]):
         if payload is not ...:
             payload = payload_for(self._handler, payload)
         return await self._client._run(
-            self._calls.retry(self.id, payload, from_start, accept_change, rerun, resume_flow)
+            self._calls.retry(self._target, payload, from_start, accept_change, rerun, resume_flow)
         )
 
     async def run_now(self) -> Job:
         """Runs a scheduled or retrying job now."""
-        return await self._client._run(self._calls.run_now(self.id))
+        return await self._client._run(self._calls.run_now(self._target))
 
     async def update(self, **changes: Unpack[JobChanges]) -> Job:
         """Changes a job that waits."""
         if "payload" in changes:
             changes["payload"] = payload_for(self._handler, changes["payload"])
-        return await self._client._run(self._calls.update(self.id, changes))
+        return await self._client._run(self._calls.update(self._target, changes))
 
     async def purge(self, *, descendants: bool = False, cancel_dependents: bool = False) -> None:
         """Deletes a finished job for good. With `descendants`, also the jobs that it has led to.
 
         Jobs that wait for it in an upfront flow may start, unless `cancel_dependents` cancels them.
         """
-        await self._client._run(self._calls.purge(self.id, descendants, cancel_dependents))
+        await self._client._run(self._calls.purge(self._target, descendants, cancel_dependents))
+
+    @property
+    def _target(self) -> str:
+        return id_to_command(self.id, self._is_item)
 
     def _follower(self, last_event_id: str | None, follows: bool = True) -> Follower:
         source = self._client._or_stand_in()._streams

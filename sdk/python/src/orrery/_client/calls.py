@@ -36,7 +36,7 @@ from .._values.json_text import to_bytes, to_text
 from .batch_format import batch_item
 from .failover import Failover
 from .hidden_values import read_shown_job, require_values
-from .item_ids import item_id, needs_item_id
+from .item_ids import is_list_id, item_id, needs_item_id
 from .resent_signals import warn_of_resent_signal
 from .retry_age import RetryAge, retry_age_header
 from .serial_batches import FirstAttempt, SerialBatches
@@ -84,6 +84,7 @@ class Submitted:
     deduplicated: str | None = None
     warnings: tuple[str, ...] = ()
     is_signal: bool = False
+    is_item: bool = False
 
 
 def refuse_to_wait(is_signal: bool) -> None:
@@ -93,6 +94,16 @@ def refuse_to_wait(is_signal: bool) -> None:
             "a job's result is no answer to a signal, which a later job may get: submit a job for"
             " the answer, or wait for this job with client.job(id)"
         )
+
+
+def id_to_command(job_id: str, is_item: bool) -> str:
+    """Raises for the handle that the submission of an item has returned."""
+    if is_item:
+        raise TypeError(
+            "this is the handle of an item, and a command would hit all items of its list"
+            f" {job_id}. To command the whole list, use client.job(id)"
+        )
+    return job_id
 
 
 @dataclass(frozen=True)
@@ -107,7 +118,7 @@ class Outcome:
     id: str | None
     problem: Mapping[str, Any] | None = None
     warnings: tuple[str, ...] = field(default=(), compare=False)
-    """Possible mistakes in an accepted job, such as an option in which it differs from its list."""
+    """Possible mistakes in an accepted job."""
 
     @cached_property
     def idempotency_key(self) -> str | None:
@@ -331,7 +342,9 @@ class Calls:
             raise
         warnings = tuple(response.body.get("warnings", ()))
         how = response.headers.get("deduplicated")
-        return Submitted(response.body["id"], how, warnings, "signal" in request)
+        job_id = response.body["id"]
+        is_item = is_list_id(job_id) or isinstance(request.get("collect"), Mapping)
+        return Submitted(job_id, how, warnings, "signal" in request, is_item)
 
     def submit_many(self, jobs: Iterable[NewJob]) -> Call[list[Outcome]]:
         # All are written before the first is sent, so that an invalid one doesn't leave half.
@@ -393,11 +406,10 @@ class Calls:
         return read_shown_job((yield from self.request(method, job_path(job_id) + action, body)))
 
     def update(self, job_id: str, changes: Mapping[str, Any]) -> Call[Job]:
-        job = yield from self.job("PATCH", job_id, body=for_api(changes))
-        return _with_list_warnings_logged(job, "changed")
+        return (yield from self.job("PATCH", job_id, body=for_api(changes)))
 
     def run_now(self, job_id: str) -> Call[Job]:
-        return _with_list_warnings_logged((yield from self.job("POST", job_id, "/run")), "started")
+        return (yield from self.job("POST", job_id, "/run"))
 
     def retry(
         self,
@@ -442,7 +454,7 @@ class Calls:
 
     def cancel(self, job_id: str) -> Call[Job]:
         try:
-            return _with_list_warnings_logged((yield from self.job("DELETE", job_id)), "cancelled")
+            return (yield from self.job("DELETE", job_id))
         except RefusedError as error:
             if error.status == 409 and error.doubtful:
                 job = yield from self.job("GET", job_id)
@@ -470,7 +482,7 @@ class Calls:
         response, _ = yield from self._send(
             "POST", path, None, repeatable=True, is_harmful_late=True
         )
-        return _with_list_warnings_logged(read_shown_job(response.body), "revoked")
+        return read_shown_job(response.body)
 
     def signal(
         self, job_id: str, name: str, body: object, key: str | None, wait_key: Key | None = None
@@ -722,13 +734,6 @@ class Calls:
         if item.doubtful and not invalid:
             return Outcome("unknown", job_id, _UNKNOWN)
         return Outcome("refused", job_id, problem)
-
-
-def _with_list_warnings_logged(job: Job, done: str) -> Job:
-    """The handle of a list may be meant as that of one item."""
-    for warning in job.raw.get("warnings", ()) if job.collected else ():
-        logger.warning("Job %s was %s, but %s", job.id, done, warning)
-    return job
 
 
 def _log_purge(job_id: str, answer: Any) -> None:

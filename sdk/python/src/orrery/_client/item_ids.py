@@ -5,12 +5,20 @@ It takes only our short form, because a UUID may be the user's own id for a job.
 from the refusal that it is an item.
 """
 
+import re
 import uuid
 from collections.abc import Mapping
 from typing import Any
 
 from .._errors import field_errors
 from .._protocol.ids import short_id
+
+_LIST_ID = re.compile(r"c[\w-]{43}@[^@/]+")
+
+
+def is_list_id(job_id: str) -> bool:
+    """No other job's id has the form of a collected list's."""
+    return _LIST_ID.fullmatch(job_id) is not None
 
 
 def item_id(generated: str) -> str:

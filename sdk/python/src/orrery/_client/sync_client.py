@@ -22,7 +22,17 @@ from .._protocol.tls import client_tls
 from .._upgrades import refuse_compat_variable
 from .._values.durations import Duration
 from .batcher import Batcher
-from .calls import Call, Calls, End, Outcome, Request, Submitted, job_path, refuse_to_wait
+from .calls import (
+    Call,
+    Calls,
+    End,
+    Outcome,
+    Request,
+    Submitted,
+    id_to_command,
+    job_path,
+    refuse_to_wait,
+)
 from .end_watcher import EndWatcher
 from .failover import transport_to
 from .job_filter import JobFilter, TakesFilters, list_query
@@ -218,6 +228,7 @@ class JobHandle(Generic[R]):
         self.warnings = submitted.warnings
         """Possible mistakes in the submission."""
         self._is_signal = submitted.is_signal
+        self._is_item = submitted.is_item
         self._client = client._or_stand_in()
         self._calls = client._calls
         self._handler = handler
@@ -276,7 +287,7 @@ class JobHandle(Generic[R]):
         With `key`, only the wait that has this key takes it. The job takes one signal with the same
         name and `idempotency_key`, which the client's own retries don't need.
         """
-        self._client._run(self._calls.signal(self.id, name, body, idempotency_key, key))
+        self._client._run(self._calls.signal(self._target, name, body, idempotency_key, key))
 
     def drop_signals(
         self, name: str, *, key: Key | None = None, older_than: Duration | None = None
@@ -285,7 +296,7 @@ class JobHandle(Generic[R]):
 
         With `key`, only those with this key. With `older_than`, only those of at least this age.
         """
-        return self._client._run(self._calls.drop_signals(self.id, name, key, older_than))
+        return self._client._run(self._calls.drop_signals(self._target, name, key, older_than))
 
     def timeline(self) -> Any:
         """Its steps, waits and children in order, as `GET /job/{id}/timeline` answers."""
@@ -293,11 +304,11 @@ class JobHandle(Generic[R]):
 
     def cancel(self) -> Job:
         """Cancels it. A running attempt is stopped afterwards."""
-        return self._client._run(self._calls.cancel(self.id))
+        return self._client._run(self._calls.cancel(self._target))
 
     def revoke(self) -> Job:
         """Cancels it unless it has started or finished, and returns it either way."""
-        return self._client._run(self._calls.revoke(self.id))
+        return self._client._run(self._calls.revoke(self._target))
 
     def retry(
         self,
@@ -329,25 +340,29 @@ class JobHandle(Generic[R]):
         if payload is not ...:
             payload = payload_for(self._handler, payload)
         return self._client._run(
-            self._calls.retry(self.id, payload, from_start, accept_change, rerun, resume_flow)
+            self._calls.retry(self._target, payload, from_start, accept_change, rerun, resume_flow)
         )
 
     def run_now(self) -> Job:
         """Runs a scheduled or retrying job now."""
-        return self._client._run(self._calls.run_now(self.id))
+        return self._client._run(self._calls.run_now(self._target))
 
     def update(self, **changes: Unpack[JobChanges]) -> Job:
         """Changes a job that waits."""
         if "payload" in changes:
             changes["payload"] = payload_for(self._handler, changes["payload"])
-        return self._client._run(self._calls.update(self.id, changes))
+        return self._client._run(self._calls.update(self._target, changes))
 
     def purge(self, *, descendants: bool = False, cancel_dependents: bool = False) -> None:
         """Deletes a finished job for good. With `descendants`, also the jobs that it has led to.
 
         Jobs that wait for it in an upfront flow may start, unless `cancel_dependents` cancels them.
         """
-        self._client._run(self._calls.purge(self.id, descendants, cancel_dependents))
+        self._client._run(self._calls.purge(self._target, descendants, cancel_dependents))
+
+    @property
+    def _target(self) -> str:
+        return id_to_command(self.id, self._is_item)
 
     def _follower(self, last_event_id: str | None, follows: bool = True) -> Follower:
         source = self._client._or_stand_in()._streams

@@ -140,7 +140,7 @@ class TaskHandle(_Outcome[R], JobHandle[R]):
     """
 
     def __init__(self, job: JobHandle[R]) -> None:
-        submitted = Submitted(job.id, job.deduplicated, job.warnings, job._is_signal)
+        submitted = Submitted(job.id, job.deduplicated, job.warnings, job._is_signal, job._is_item)
         JobHandle.__init__(self, job._client, submitted, job._handler)
         self._handle = job
         self.task_id = job.id

@@ -7,6 +7,7 @@ from typing import Any
 
 from .._client.calls import Outcome, Submitted
 from .._client.default_client import default_client
+from .._client.item_ids import is_list_id
 from .._client.sync_client import JobHandle
 from .._errors import OrreryError, RefusedError, UnreachableError
 from .._handler.definition import Handler
@@ -106,7 +107,8 @@ def _submit_all(jobs: list[Any], error: _PartialError) -> list[JobHandle[Any]]:
             outcomes,
         )
     handlers = (job["name"] if isinstance(job["name"], Handler) else None for job in jobs)
+    ids = (str(outcome.id) for outcome in outcomes)
     return [
-        JobHandle(client, Submitted(str(outcome.id), is_signal=bool(job.get("signal"))), handler)
-        for job, outcome, handler in zip(jobs, outcomes, handlers, strict=True)
+        JobHandle(client, Submitted(one, None, (), bool(job.get("signal")), is_list_id(one)), typed)
+        for job, one, typed in zip(jobs, ids, handlers, strict=True)
     ]
