@@ -70,17 +70,23 @@ export class Dispatcher implements WakeAdmission {
     this.#peers = nodes.isAlone ? undefined : new PeerRunner({ ...options, here });
   }
 
-  /** This node has these handlers now. */
-  loaded(names: readonly string[]): void {
+  /** This node has these handlers now, of which those in `collecting` declare `collect`. */
+  loaded(names: readonly string[], collecting: readonly string[] = []): void {
     const { slots, system } = this.#options;
-    if (slots.total > 0) this.#peers?.loaded(names);
+    if (slots.total > 0) this.#peers?.loaded(names, collecting);
     system.regroup();
   }
 
-  /** Tells whether `executor`, by default this node, has the handler. A node that hasn't said is tried. */
-  hasHandler(name: string, executor?: ExecutorPlace): boolean {
-    if (executor === undefined) return this.here.knows(name);
-    return this.#peers?.handlers.has(executor.boot, name) ?? true;
+  /**
+   * Tells whether `executor`, by default this node, has the handler. A node that hasn't said is tried. For a list, a handler
+   * without `collect` counts only if no node's declares it.
+   */
+  hasHandler(name: string, executor?: ExecutorPlace, isList = false): boolean {
+    const handlers = this.#peers?.handlers;
+    if (executor !== undefined) {
+      return handlers?.has(executor.boot, handlers.neededFor(name, isList)) ?? true;
+    }
+    return this.here.knows(name) && !(isList && handlers?.collectsOnlyElsewhere(name));
   }
 
   /** Tells whether no live node or remote worker runs jobs of this name: in `queue`, or without one, in any. */
@@ -122,6 +128,9 @@ export class Dispatcher implements WakeAdmission {
 
   poolOf(lane: string): string {
     const handler = handlerOfLane(lane);
+    if (this.#peers?.isForOthers(lane) && this.here.knows(handler!)) {
+      return this.#peers.poolOf(lane, handler)!;
+    }
     return this.here.poolOf(lane, handler) ?? this.#options.remoteWorkers.poolOf(lane, handler) ??
       this.#peers?.poolOf(lane, handler) ?? NOBODY;
   }

@@ -31,7 +31,7 @@ import {
   WAKES_AT_ONCE_MAX,
 } from "../runtime/wakeups/wake_admission.ts";
 import type { AttemptKey, AttemptOrder, AttemptTrace } from "../actors/job/attempt/attempt.ts";
-import { handlerOfLane } from "../actors/job/codec.ts";
+import { handlerOfLane, isListLane } from "../actors/job/codec.ts";
 import type { AbortReason, ExecutorPlace } from "../actors/job/messages.ts";
 import type { Attempts } from "./attempts_driver.ts";
 import type { NodeRunner } from "./node_runner_driver.ts";
@@ -142,8 +142,15 @@ export class PeerRunner implements Runner {
     };
   }
 
-  poolOf(_lane: string, handler: string | undefined): string | undefined {
-    return handler !== undefined && this.handlers.isElsewhere(handler) ? POOL + handler : undefined;
+  poolOf(lane: string, handler: string | undefined): string | undefined {
+    if (handler === undefined) return undefined;
+    const needed = this.handlers.neededFor(handler, isListLane(lane));
+    return this.handlers.isElsewhere(needed) ? POOL + needed : undefined;
+  }
+
+  /** Tells whether the lane has lists that this node must leave to those that declare `collect`. */
+  isForOthers(lane: string): boolean {
+    return isListLane(lane) && this.handlers.collectsOnlyElsewhere(handlerOfLane(lane)!);
   }
 
   /** Takes jobs that this node has no slot or no handler for. */
@@ -160,8 +167,8 @@ export class PeerRunner implements Runner {
   }
 
   /** This node has these handlers now. */
-  loaded(names: readonly string[]): void {
-    this.handlers.announce(names);
+  loaded(names: readonly string[], collecting: readonly string[]): void {
+    this.handlers.announce(names, collecting);
     for (const [id, { handler }] of this.#guests) if (!names.includes(handler)) this.#dismiss(id);
   }
 
@@ -169,7 +176,7 @@ export class PeerRunner implements Runner {
   #reserve([{ id, lane }]: Run): Reservation | NoRoom {
     const { chance, here, slots } = this.#options;
     const handler = handlerOfLane(lane);
-    const isHere = handler === undefined || here.knows(handler);
+    const isHere = handler === undefined || here.knows(handler) && !this.isForOthers(lane);
     const refusal = this.#guests.has(id) ? "pass" : isHere && slots.check(baseLane(lane));
     if (refusal) return refusal;
     if (handler === undefined && !slots.countsAttempts(baseLane(lane))) {
@@ -182,7 +189,7 @@ export class PeerRunner implements Runner {
     }
     const nodes = handler === undefined
       ? this.#options.nodes.working()
-      : this.handlers.nodesWith(handler);
+      : this.handlers.nodesWith(this.handlers.neededFor(handler, isListLane(lane)));
     const any = nodes.length > 0 && nodes[Math.floor(chance() * nodes.length)];
     if (!any || this.#offers.size >= OFFERS_MAX.all) return "no-slot";
     const free = this.#pick(nodes);

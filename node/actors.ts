@@ -133,7 +133,7 @@ export function hostActors(options: ActorsOptions): NodeActors {
     armAheadMs: ARM_AHEAD_MS,
     startOf: (id) => dispatcher.startOf(id),
     claimSandbox: (job) => dispatcher.here.sandboxes.claim(job),
-    hasHandler: (name, executor) => dispatcher.hasHandler(name, executor),
+    hasHandler: (name, executor, isList) => dispatcher.hasHandler(name, executor, isList),
     isPaused: (spec) => pauses.holds(spec),
     lastPassed: (spec, scope) => passages.lastPassed(spec, scope),
     isForWorkers,

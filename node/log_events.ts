@@ -67,8 +67,6 @@ export const LOG_EVENTS: Readonly<Record<string, Readonly<Record<string, string>
       "`error.message` says why.",
     "declaration.deadline-missing":
       "A handler declares `sla.cancelAfter`, but has waiting jobs that were accepted without it.",
-    "declaration.mixed-collect":
-      "Only some workers or nodes of a handler [declare `collect`](collect.md#deploying).",
   },
   "Workers": {
     "worker.probation": "A worker's [probation](workers.md#probation) with a handler begins.",
@@ -91,9 +89,6 @@ export const LOG_EVENTS: Readonly<Record<string, Readonly<Record<string, string>
     "job.key-freed":
       "The next job of a key can start [before the undos or children](../guarantees.md#limits) " +
       "of the job before it have ended. Logged once for each handler.",
-    "job.items-expired":
-      "A list has started with [items past their `expires`](collect.md#options-of-an-item). " +
-      "Logged once for each handler.",
     "queue.overridden":
       "A queue's stored settings [override the configuration](queues.md#in-the-configuration).",
     "queue.holds-slots":

@@ -22,6 +22,7 @@ export {
   HANDLER_LANE_LABELS,
   handlerOfLane,
   isAtMostOnceLane,
+  isListLane,
   keyOfLane,
   label,
   LABEL_WAITS_FOR_HANDLER,

@@ -13,7 +13,6 @@ import { awaitTurn, holdNewJobs, joinOrLeaveKey, noteMissingPlace } from "../ord
 import { dropEarlierRun, endHold, tellRelatives } from "./aftermath.ts";
 import { settleList } from "./collect/additions.ts";
 import { keepCancelTime } from "./deadlines/cancel_after.ts";
-import { noteExpiredItems } from "./collect/late_items.ts";
 import { explainDeadline, takeDeclaredDeadline } from "./deadlines/declared_deadline.ts";
 import { warnOfFreedKey } from "./freed_key.ts";
 import { withLogLines } from "./log_lines.ts";
@@ -62,7 +61,6 @@ const STAGES: readonly Stage[] = [
   dropEarlierRun,
   discardChunks,
   settleList,
-  noteExpiredItems,
   routeJob,
   noteSkippedVersions,
   // Alerts, webhooks and flows must hear of the job as all the stages above have left it.

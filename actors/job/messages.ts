@@ -4,7 +4,7 @@
  */
 import type { ActorId, InstanceId, NodeName } from "../../runtime/ids.ts";
 import type { Draft } from "../../runtime/snapshot.ts";
-import type { Differences, Item, OpenSpec } from "./collect/list.ts";
+import type { Item, OpenSpec } from "./collect/list.ts";
 import type { ErrorReport } from "./attempt/error.ts";
 import type { Submission } from "./submitting/submission.ts";
 import type { EmitReport } from "./attempt/chunks.ts";
@@ -84,8 +84,6 @@ type JobOrder =
     readonly options: readonly OpenSpec[];
     /** The list is to close instead, and keeps its time. */
     readonly closes?: true;
-    /** The items get ahead of other lists of their ordered key. */
-    readonly overtakes?: true;
     readonly receipts: readonly Omit<Draft, "shard">[];
   }
   /** It is due, but had to wait for a slot: show it as pending. */
@@ -375,10 +373,6 @@ export type JobReply =
     readonly list?: {
       readonly taken: number;
       readonly isNextKnown: boolean;
-      /** Of those that it has taken; absent: it has looked at none. */
-      readonly differences?: Differences;
-      /** It has closed because the message asked for that, or has taken its first item that `overtakes`. */
-      readonly isNews?: true;
     };
     /** To `signal`: it was accepted before. */
     readonly repeated?: true;

@@ -7,11 +7,10 @@ import { joinsWhenDue } from "../order/turns.ts";
 import type { ReducerContext } from "../../runtime/actor/behaviour.ts";
 import { CHECKPOINT_CHARS_MAX } from "./attempt/attempt.ts";
 import { waitsForOthers } from "./blockers.ts";
-import { withLaterExpiry } from "./collect/late_items.ts";
 import { cancelLate, isPastCancelTime } from "./deadlines/cancel_after.ts";
 import { cancelAtMs } from "./deadlines/cancel_time.ts";
 import { withReminder } from "./deadlines/reminder.ts";
-import { expire, isExpired } from "./deadlines/expiry.ts";
+import { expire, expiresAtMs, isExpired } from "./deadlines/expiry.ts";
 import { isPaused, keepsPlace, resumesInPlace } from "./kept_place.ts";
 import type { JobMessage } from "./messages.ts";
 import { withBreaches } from "./deadlines/sla.ts";
@@ -96,6 +95,13 @@ export function deadline(
   const step = withLaterExpiry(passed(job, nowMs), nowMs, context);
   // It was told before its own clock has passed that time, so it is told again (job.CA1, job.CA3).
   return isPastCancelTime(job, nowMs) ? withReminder(step, cancelAtMs(job)!, context) : step;
+}
+
+/** The expiry that a list's late items have put off gets its deadline actor only when the earlier one has come. */
+function withLaterExpiry(step: JobStep, passedMs: number, context: ReducerContext): JobStep {
+  const { spec, lateItemsExpireAtMs: atMs } = step.state;
+  if (atMs === undefined || atMs <= passedMs) return step;
+  return passedMs < (expiresAtMs(spec) ?? Infinity) ? step : withReminder(step, atMs, context);
 }
 
 function passed(job: JobState, nowMs: number): JobStep {

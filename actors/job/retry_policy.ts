@@ -157,6 +157,15 @@ export function inheritedValues(job: JobState, rules: readonly RetryRule[]): Par
   );
 }
 
+/** The rules in which the job doesn't follow its handler, with their values. */
+export function ownRulesOf(
+  policy: RetryPolicy,
+): [RetryRule, number | string | readonly string[]][] {
+  if (policy.inherited === undefined && !isOwn(policy)) return [];
+  return RETRY_RULES.filter((rule) => !followsHandler(policy, rule))
+    .map((rule) => [rule, policy[fieldOf(rule)]]);
+}
+
 function followsHandler(policy: RetryPolicy, rule: RetryRule): boolean {
   return policy.inherited?.includes(rule) ?? !isOwn(policy);
 }

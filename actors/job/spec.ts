@@ -69,7 +69,7 @@ export interface JobLimits {
   readonly waitingMax: number | null;
 }
 
-/** The list of a collected job (collect/list.ts). The rules are those of its first item. */
+/** The list of a collected job (collect/list.ts). Its wait and size are those of its first item. */
 export interface ItemList {
   readonly key: string | null;
   readonly waitMs: number;
@@ -78,10 +78,8 @@ export interface ItemList {
   readonly bytesMax: number;
   /** 0: this is the submission of an item, which is the payload. */
   readonly count: number;
-  /** The options in which its items have differed (collect/mixed_options.ts); absent: that is unknown. */
-  readonly mixed?: readonly string[];
-  /** The tags of later items that the first lacks, up to one more than `TAGS_MAX`; absent: none is known. */
-  readonly laterTags?: readonly string[];
+  /** Of an item whose options depart from its handler's (collect/variant_driver.ts). */
+  readonly variant?: string;
   /**
    * Present while it takes items: the ids of those that it has, how many lines of its journal it includes, and its size,
    * which would be dear to count for each item.

@@ -60,8 +60,8 @@ export function isUntouched({ state, startedAtMs }: Pick<JobState, "state" | "st
 export interface StartTerms {
   /** How far ahead of its time a start may be committed, ms. */
   readonly armAheadMs: number;
-  /** Tells whether that node, by default this one, has a handler. */
-  readonly hasHandler: (name: string, executor?: ExecutorPlace) => boolean;
+  /** Tells whether that node, by default this one, has a handler for such a job. */
+  readonly hasHandler: (name: string, executor?: ExecutorPlace, isList?: boolean) => boolean;
   /** Tells whether the job's handler or tenant is paused. */
   readonly isPaused: (spec: JobState["spec"]) => boolean;
   /** Asks this node for a sandbox for a job that is about to start. It is asked last, and only for this instance. */
@@ -96,7 +96,8 @@ export function start(
   }
   if (job.runAtMs > context.nowMs + armAheadMs) return refused(job, "it is not due yet");
   if (remote !== undefined && job.waiting !== "handler") return refused(job, "it was changed");
-  const lacksHandler = remote === undefined && !hasHandler(job.spec.name, slot.executor);
+  const lacksHandler = remote === undefined &&
+    !hasHandler(job.spec.name, slot.executor, hasList(job.spec));
   if (lacksHandler || isPaused(job.spec)) return inHandlerLane(job, context.nowMs);
   const sandbox = executor === context && remote === undefined
     ? claimSandbox({ jobId: context.id, name: job.spec.name, exclusive: isExclusive(job) })

@@ -171,7 +171,7 @@ export interface JobState {
   readonly breached: readonly ServiceLevel[];
   /** From when `sla.cancelAfter` counts, ms; `NEVER_MS`: from its parents' end. Absent: from its spec's time, or its creation if that is later. */
   readonly cancelFromMs?: number;
-  /** If it expires at all, then not before this time, ms (collect/late_items.ts). */
+  /** If it expires at all, then not before this time, ms. Only lists that 0.10.0 has stored have it. */
   readonly lateItemsExpireAtMs?: number;
   /** The version of the last webhook event; absent: none. */
   readonly newsVersion?: number;

@@ -245,6 +245,8 @@ export function handlerOf(worker: WorkerInfo, name: string): WorkerHandler | und
 export interface JobKind {
   readonly queue: string;
   readonly name: string;
+  /** They are lists, and only some workers of their handler declare `collect`. */
+  readonly needsCollect?: true | undefined;
 }
 
 /** The jobs of a kind that a node has ready. */
@@ -280,7 +282,8 @@ export function isAtMostOnce({ needsNewPoll, level }: DueJobs): boolean {
 }
 
 /** Tells whether the worker takes such jobs. */
-export function takes(worker: WorkerInfo, { queue, name }: JobKind): boolean {
+export function takes(worker: WorkerInfo, { queue, name, needsCollect }: JobKind): boolean {
+  if (needsCollect && handlerOf(worker, name)?.options?.collect === undefined) return false;
   const { fallback, queues, key } = worker;
   const isCommand = isCommandName(name) && (fallback || isControlHandler({ name, queue }));
   if (isCommand && !takesCommands(worker)) return false; // (queue.OT1)

@@ -208,7 +208,8 @@ export class WorkerDispatcher {
   #changed({ worker, state }: ConnectedWorker): void {
     const { registry, polls, matchAgain } = this.#options;
     const takesJobs = state === "working" && !registry.isPaused(worker.id);
-    if (this.#pools.update(worker, { takesJobs })) this.regroup();
+    const isIdle = !takesJobs && state !== "stopped";
+    if (this.#pools.update(worker, { takesJobs, isIdle })) this.regroup();
     for (const node of this.#early) this.#offerAgain(node, { isRefused: false });
     this.#early.clear();
     polls.changed(worker.id);

@@ -4,9 +4,11 @@
  * Intuition: the workers of a deployment have the same handlers and queues, and form a fleet. Lanes that the same fleets
  * take are one pool, so a worker has few pools however many handlers it has. Jobs that not every poll may get have pools
  * of their own: at-most-once jobs, suspects by their level, and those with which a worker is on probation.
+ *
+ * Invariant: worker.WP1. While a connected worker declares `collect` for a kind, its lists go only to workers that do.
  * @module
  */
-import { isAtMostOnceLane, levelOfLane, queueOfLane } from "../../actors/job/codec.ts";
+import { isAtMostOnceLane, isListLane, levelOfLane, queueOfLane } from "../../actors/job/codec.ts";
 import { fnv1a } from "../../runtime/ids.ts";
 import { baseLane, isLargeLane, laneWithoutKey } from "../../runtime/snapshot.ts";
 import type { TakersOf } from "./failure_streaks.ts";
@@ -48,6 +50,8 @@ interface Kind {
   pool: WorkerPool | undefined;
 }
 
+type Takers = Pick<Kind, "jobs" | "fleets">;
+
 /** And then by the worker's id. */
 type ProbationsByHandler = ReadonlyMap<string, ReadonlyMap<string, Probation>>;
 
@@ -57,19 +61,28 @@ export class WorkerPools {
   readonly #fleets = new Map<string, Fleet>();
   /** By the worker's id. */
   readonly #members = new Map<string, { readonly fleet: Fleet; readonly slots: number }>();
+  /** The connected workers that collect, but take no jobs now. */
+  readonly #idleCollectors = new Map<string, WorkerInfo>();
   readonly #pools = new Map<string, WorkerPool>();
   readonly #byKind = new Map<string, Kind>();
   #probations: ProbationsByHandler = new Map();
   #made = 0;
 
   /** A worker has connected, changed or gone. True: all pools are void, and lanes must be sorted anew. */
-  update(worker: WorkerInfo, { takesJobs }: { readonly takesJobs: boolean }): boolean {
+  update(worker: WorkerInfo, { takesJobs, isIdle }: {
+    readonly takesJobs: boolean;
+    /** It is connected, but paused or stopping. */
+    readonly isIdle?: boolean;
+  }): boolean {
     const before = this.#members.get(worker.id);
     this.#members.delete(worker.id);
     const isNew = takesJobs && this.#join(worker);
     const isGone = before !== undefined && (before.fleet.slots -= before.slots) === 0;
     if (isGone) this.#fleets.delete(before.fleet.signature);
-    if (!isNew && !isGone) return false;
+    const wasIdleCollector = this.#idleCollectors.delete(worker.id);
+    if (isIdle && collectingIn(worker).length > 0) this.#idleCollectors.set(worker.id, worker);
+    const isIdleCollector = this.#idleCollectors.has(worker.id);
+    if (!isNew && !isGone && !wasIdleCollector && !isIdleCollector) return false;
     this.#pools.clear();
     const added = isNew ? this.fleetOf(worker.id) : undefined;
     for (const kind of this.#byKind.values()) {
@@ -89,7 +102,7 @@ export class WorkerPools {
       const jobs = { queue: queueOfLane(lane) ?? "", name };
       this.#byKind.set(key, kind = { jobs, fleets: this.#fleetsFor(jobs), pool: undefined });
     }
-    const pool = kind.pool ??= this.#find(lane, kind);
+    const pool = kind.pool ??= this.#find(lane, this.#narrowed(lane, kind));
     return pool && this.#probations.has(name) ? this.#withProbations(pool, { lane, name }) : pool;
   }
 
@@ -104,7 +117,8 @@ export class WorkerPools {
   takersOf(name: string): TakersOf {
     const known = new Map<string, string[]>();
     return (lane) => {
-      const fleets = this.#fleetsFor({ queue: queueOfLane(lane) ?? "", name });
+      const jobs = { queue: queueOfLane(lane) ?? "", name };
+      const { fleets } = this.#narrowed(lane, { jobs, fleets: this.#fleetsFor(jobs) });
       const key = fleets.map(({ number }) => number).join();
       return known.getOrInsertComputed(
         key,
@@ -140,6 +154,16 @@ export class WorkerPools {
     return [...this.#fleets.values()].filter(({ worker }) => takes(worker, jobs));
   }
 
+  /** (worker.WP1) */
+  #narrowed(lane: string, all: Takers): Takers {
+    if (!isListLane(lane)) return all;
+    const jobs = { ...all.jobs, needsCollect: true } as const;
+    const fleets = all.fleets.filter(({ worker }) => takes(worker, jobs));
+    const isDeclared = fleets.length > 0 ||
+      this.#idleCollectors.values().some((worker) => takes(worker, jobs));
+    return isDeclared && fleets.length < all.fleets.length ? { jobs, fleets } : all;
+  }
+
   #withProbations(pool: WorkerPool, of: { lane: string; name: string }): WorkerPool {
     const lane = baseLane(of.lane);
     const probations = new Map<string, Probation>();
@@ -163,7 +187,9 @@ export class WorkerPools {
   #join(worker: WorkerInfo): boolean {
     const names = worker.handlers.map(({ name }) => name).sort();
     const taken = worker.fallback ? { fallback: worker.key.handlers } : names;
-    const signature = JSON.stringify([taken, worker.queues?.toSorted(), worker.key.namespaces]);
+    const signature = JSON.stringify(
+      [taken, worker.queues?.toSorted(), worker.key.namespaces, ...collectingIn(worker)],
+    );
     const known = this.#fleets.get(signature);
     const fleet = known ??
       { id: `f${fnv1a(signature)}`, number: ++this.#made, signature, worker, slots: 0 };
@@ -175,7 +201,7 @@ export class WorkerPools {
     return known === undefined;
   }
 
-  #find(lane: string, { jobs: kind, fleets }: Kind): WorkerPool | undefined {
+  #find(lane: string, { jobs: kind, fleets }: Takers): WorkerPool | undefined {
     if (fleets.length === 0) return undefined;
     const level = levelOfLane(lane);
     const needsNewPoll = level > 0 || isAtMostOnceLane(lane);
@@ -190,4 +216,10 @@ export class WorkerPools {
 
 function plusSlots(sum: number, { slots }: Fleet): number {
   return sum + slots;
+}
+
+/** The names of its handlers that declare `collect`. */
+function collectingIn({ handlers }: WorkerInfo): string[] {
+  return handlers.filter(({ options }) => options?.collect !== undefined).map(({ name }) => name)
+    .sort();
 }

@@ -6,7 +6,12 @@
  */
 import { type JobSpec, type JobTemplate, QUEUE_DEFAULT } from "../../actors/job/spec.ts";
 import { RETRY_DEFAULT, type RetryPolicy } from "../../actors/job/spec.ts";
-import { ITEM_OPTIONS, type ItemMeaning } from "../../actors/job/collect/option_table.ts";
+import {
+  ITEM_OPTIONS,
+  type ItemMeaning,
+  namesSeparatingOption,
+} from "../../actors/job/collect/option_table.ts";
+import { variantOf } from "../../actors/job/collect/variant_driver.ts";
 import type { DefaultOptions } from "../../actors/job/default_options.ts";
 import { asksForRetries, jobPolicy } from "../../actors/job/retry_policy.ts";
 import type { DedupRule } from "../../actors/unique/spec.ts";
@@ -373,7 +378,16 @@ export function jobTemplate(own: JobTemplateRequest, defaults: JobDefaults): Tem
     ...(request.metadata !== undefined && { metadata: request.metadata }),
     ...(request.traceContext !== undefined && { traceContext: request.traceContext }),
   };
-  return { ok: true, template };
+  const isVaried = template.collect && namesSeparatingOption(own);
+  return { ok: true, template: isVaried ? withVariant(template, defaults) : template };
+}
+
+/** The item, marked with how its options depart from those that it would have without any. */
+function withVariant(item: JobTemplate, defaults: JobDefaults): JobTemplate {
+  const { name, queue, collect } = item;
+  const plain = jobTemplate({ name, queue, payload: [], collect: false }, defaults);
+  const variant = plain.ok ? variantOf(item, plain.template) : undefined;
+  return collect && variant !== undefined ? { ...item, collect: { ...collect, variant } } : item;
 }
 
 /** Tells whether a job in this queue takes the priority of the work that it belongs to (place.KP5). */

@@ -102,8 +102,8 @@ function signalRoute(bodies: BodyReader, clock: Clock): Route {
       });
       const receipt = { id, signal: name };
       if (outcome.kind === "accepted") {
-        const { notTaken, crowded, listWarnings = [] } = outcome;
-        const warnings = [notTaken, crowded, repeated, ...listWarnings]
+        const { notTaken, crowded } = outcome;
+        const warnings = [notTaken, crowded, repeated]
           .filter((text) => text !== undefined);
         return new Reply(202, { ...receipt, ...(warnings.length > 0 && { warnings }) });
       }

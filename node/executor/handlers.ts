@@ -22,5 +22,6 @@ export function useHandlers(
     if (retry !== undefined) retries.set(name, handlerPolicy(retry));
   }
   declarations.loaded(handlers);
-  dispatcher.loaded(handlers.map(({ name }) => name));
+  const collecting = handlers.filter(({ options }) => options?.collect !== undefined);
+  dispatcher.loaded(handlers.map(({ name }) => name), collecting.map(({ name }) => name));
 }

@@ -36,7 +36,6 @@ import type { Log } from "../../runtime/telemetry/log.ts";
 import { askSchedule } from "../schedules/ask_schedule.ts";
 import { type Declarations, ownerOfSchedule } from "./declarations.ts";
 import { watchForMissingDeadlines } from "./missing_deadlines.ts";
-import { watchForMixedCollect } from "./mixed_collect.ts";
 
 /** The pause after a write that failed or had to wait, ms. */
 const RETRY_AFTER_MS = 1_000;
@@ -69,7 +68,6 @@ export interface DeclarationWriterDeps {
 /** One per node. */
 export class DeclarationWriter {
   readonly #deps: DeclarationWriterDeps;
-  readonly #checkCollect: (live: readonly LiveDeclaration[]) => void;
   readonly #checkDeadlines: () => Promise<void>;
   /** By owner: the revision whose schedule is known to be stored, and the last problem that was logged. */
   #notes = new Map<string, { applied?: number; problem?: string }>();
@@ -82,7 +80,6 @@ export class DeclarationWriter {
 
   constructor(deps: DeclarationWriterDeps) {
     this.#deps = deps;
-    this.#checkCollect = watchForMixedCollect(deps.log);
     this.#checkDeadlines = watchForMissingDeadlines(deps);
   }
 
@@ -122,7 +119,6 @@ export class DeclarationWriter {
     [this.#goneBefore, this.#gone] = [this.#gone, new Map()];
     if (!mayWrite()) return this.#writeIn(RETRY_AFTER_MS);
     const live = [...declarations.live()];
-    this.#checkCollect(live);
     this.#notes = new Map(live.map(ownerKey).map((key) => [key, this.#notes.get(key) ?? {}]));
     for (const one of live) {
       try {

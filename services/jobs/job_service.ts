@@ -64,7 +64,6 @@ import type { PurgeOutcome } from "./purge.ts";
 import { withFreedDependents } from "./removal/freed_dependents.ts";
 import { purgeOne } from "./removal/removal.ts";
 import { withHeldUpWarning } from "./held_up_signals.ts";
-import { missedItemWarningsOf, withListWarning } from "./list_warnings.ts";
 import { refusalOfMove } from "./order_cycle.ts";
 import { readQueueUse } from "./queue_use.ts";
 import { type RecordContext, recordOf, recordOfState, withOwnersReasons } from "./record.ts";
@@ -247,19 +246,15 @@ class Jobs implements JobService {
   ): Promise<CommandOutcome> {
     if (command !== "retry") {
       const outcome = await this.#ask(id, { kind: command, ...askedBy(terms) });
-      if (command === "dismiss" || command === "restore") return outcome;
-      if (command === "run-now") return withListWarning(outcome);
-      const told = await withFreedDependents(this.#system, outcome);
-      const isLeft = command === "revoke" && "record" in told &&
-        told.record.job.state !== "cancelled";
-      return isLeft ? told : withListWarning(told);
+      const cancels = command === "cancel" || command === "revoke";
+      return cancels ? await withFreedDependents(this.#system, outcome) : outcome;
     }
     const job = isJobId(id)
       ? ownJob(await this.#reader.read(id), terms.onBehalfOf ?? {})
       : undefined;
     const warnings = job ? await new RetryWarnings(this.#system, terms).of(actorId(id), job) : [];
     if (job) warnings.push(...warningsOfTime(job, terms, this.#deps.clock.wallMs()));
-    const outcome = withListWarning(await this.#retry(id, terms, orderOf(job)));
+    const outcome = await this.#retry(id, terms, orderOf(job));
     if (outcome.kind !== "done" || warnings.length === 0) return outcome;
     return { ...outcome, warnings: [...outcome.warnings ?? [], ...warnings] };
   }
@@ -307,7 +302,7 @@ class Jobs implements JobService {
     if (refusal) return refusal;
     await this.#reserveChange(id, { ...changes, ...asked });
     const outcome = await this.#ask(id, { kind: "update", changes, askedAtMs, ...askedBy(asked) });
-    return withListWarning(withHeldUpWarning(outcome, this.#deps.clock.wallMs()));
+    return withHeldUpWarning(outcome, this.#deps.clock.wallMs());
   }
 
   async amend(
@@ -319,10 +314,7 @@ class Jobs implements JobService {
     if (!isJobId(id)) return { kind: "missing" };
     const prepared = await prepareAmendment(this.#deps, amendment, { id, ...asked });
     if ("kind" in prepared) return prepared;
-    const outcome = await this.#ask(id, { kind: "amend", amendment: prepared, ...askedBy(asked) });
-    // Its status, checkpoint and log are no item's.
-    const changesItems = (amendment.payload ?? amendment.retention) !== undefined;
-    return changesItems ? withListWarning(outcome) : outcome;
+    return await this.#ask(id, { kind: "amend", amendment: prepared, ...askedBy(asked) });
   }
 
   /** Asks for the room that a job needs with another payload or checkpoint, or in another queue. */
@@ -354,14 +346,7 @@ class Jobs implements JobService {
     return isJobId(id) ? await purgeOne(this.#deps, id, askedBy(asked)) : { kind: "missing" };
   }
 
-  async bulk(request: BulkRequest): Promise<BulkResult> {
-    const missed = await missedItemWarningsOf(this.#system, request);
-    const result = await this.#applyToAll(request);
-    if (missed.length === 0) return result;
-    return { ...result, warnings: [...result.warnings ?? [], ...missed] };
-  }
-
-  #applyToAll(request: BulkRequest): Promise<BulkResult> {
+  bulk(request: BulkRequest): Promise<BulkResult> {
     const { system, clock, receipts } = this.#deps;
     if (request.descendants) return purgeWithDescendants({ system, clock, receipts }, request);
     return applyToAll({

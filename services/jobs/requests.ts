@@ -148,8 +148,6 @@ export interface JobFilter {
   readonly name?: string;
   readonly queue?: string;
   readonly tag?: string;
-  /** One of `laterTagsOf` a list. Only the node itself asks for this (list_warnings.ts). */
-  readonly laterTag?: string;
   /** Its `sla.cancelAfter` has cancelled it. Only the node itself asks for this (find/past_deadline.ts). */
   readonly pastDeadline?: true;
   readonly scheduleId?: string;

@@ -17,7 +17,6 @@ export function searchOf(filter: JobFilter): Pick<FindQuery, "labels" | "fromMs"
   if (filter.name !== undefined) labels.push(label.name(filter.name));
   if (filter.queue !== undefined) labels.push(label.queue(filter.queue));
   if (filter.tag !== undefined) labels.push(label.tag(filter.tag));
-  if (filter.laterTag !== undefined) labels.push(label.laterTag(filter.laterTag));
   if (filter.pastDeadline) labels.push(LABEL_PAST_DEADLINE);
   if (filter.scheduleId !== undefined) labels.push(label.schedule(filter.scheduleId));
   if (filter.flowId !== undefined) labels.push(label.flow(filter.flowId));

@@ -165,8 +165,6 @@ export type SignalOutcome =
     readonly notTaken?: string;
     /** The warning that the mailbox is filling up. */
     readonly crowded?: string;
-    /** As `listWarningsOf` gives them. */
-    readonly listWarnings?: readonly string[];
   }
   | { readonly kind: "repeated" }
   | {

@@ -5,7 +5,7 @@
 import { readJournal } from "../../actors/job/attempt/journal_driver.ts";
 import { keyOf, withoutKey } from "../../actors/job/attempt/keys.ts";
 import { decodeLine } from "../../actors/job/attempt/step_journal.ts";
-import { decodeJob, JOB_KIND } from "../../actors/job/codec.ts";
+import { JOB_KIND } from "../../actors/job/codec.ts";
 import type { JobMessage, JobReply } from "../../actors/job/messages.ts";
 import { staleWarning } from "../../actors/job/waits/signal_keys.ts";
 import { unanswered } from "../../runtime/actor/unanswered.ts";
@@ -14,7 +14,6 @@ import { reportIfBug } from "../../runtime/caught_bug.ts";
 import type { ActorId } from "../../runtime/ids.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { ifReadable } from "../../runtime/unreadable.ts";
-import { listWarningsOf } from "./list_warnings.ts";
 import type { DropOutcome, SignalChoice, SignalOutcome, SignalRequest } from "./service.ts";
 import { isJobId } from "./submit/job_ids.ts";
 
@@ -43,10 +42,8 @@ export async function sendSignal(
   const isStale = lookIn !== undefined && waitKey !== undefined &&
     await hasEnded(system, { id, stream: lookIn }, { name, key: waitKey });
   const notTaken = isStale ? staleWarning(name, waitKey) : said;
-  const listWarnings = listWarningsOf(decodeJob(outcome.snapshot).spec);
   return {
     kind: "accepted",
-    ...(listWarnings.length > 0 && { listWarnings }),
     ...(notTaken && { notTaken }),
     ...(crowded && { crowded }),
   };

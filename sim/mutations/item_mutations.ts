@@ -60,6 +60,25 @@ export const ITEM_MUTATIONS: readonly Mutation[] = [
     }),
   },
   {
+    name: "options-of-items-ignored",
+    breaks: "a list takes items whose options differ from its own",
+    collects: true,
+    behaviour: (job) => ({
+      ...job,
+      receive: (state, message, context) =>
+        job.receive(
+          state,
+          message.kind === "collect"
+            ? {
+              ...message,
+              options: message.options.map(({ collect }) => ({ ...state.spec, collect })),
+            }
+            : message,
+          context,
+        ),
+    }),
+  },
+  {
     name: "items-added-backwards",
     breaks: "the items of one request join their list in reverse",
     collects: true,

@@ -3,6 +3,8 @@
  * @module
  */
 import { NO_ITEMS } from "../../actors/job/collect/list.ts";
+import { variantOf } from "../../actors/job/collect/variant_driver.ts";
+import { SPEC_DEFAULTS } from "../../actors/job/spec.ts";
 import { Fault } from "../../runtime/fault.ts";
 import { IdMaker } from "../../runtime/ids.ts";
 import { BufferedFeed } from "../../services/events/buffered_feed.ts";
@@ -22,7 +24,7 @@ import type { Random } from "./random.ts";
 import type { VirtualTime } from "./virtual_time.ts";
 
 /** Lists of about 35 items are full by their bytes. */
-const LIST_BYTES_MAX = 2_500;
+const LIST_BYTES_MAX = 4_000;
 
 export class Senders {
   readonly #gateways = new WeakMap<SimProcess, SubmitAll>();
@@ -127,13 +129,23 @@ function submissionOf(sender: PlannedSender, item: ItemPayload, nowMs: number): 
     return { spec, naming: namings.idempotent };
   }
   const open = NO_ITEMS;
+  const { spec } = sender;
+  // The rest stands for what a handler declares, in which nodes may differ.
+  const plain = { ...SPEC_DEFAULTS, name: spec.name, retry: spec.retry, retention: spec.retention };
+  const variant = variantOf({ ...plain, ...spec }, plain);
   return {
     spec: {
       ...sender.spec,
       runAtMs: nowMs,
       payload: JSON.stringify(item),
       fingerprint: sender.naming === "idempotent" ? name : null,
-      collect: { ...sender.rule, bytesMax: LIST_BYTES_MAX, count: 0, open },
+      collect: {
+        ...sender.rule,
+        bytesMax: LIST_BYTES_MAX,
+        count: 0,
+        open,
+        ...(variant && { variant }),
+      },
     },
     naming: namings[sender.naming],
   };

@@ -119,7 +119,7 @@ Deno.test("handlers, queues, tenants and keys never share a list", async () => {
   for (const kind of kinds) ids.push(await add(1, kind));
   assert.equal(new Set(ids).size, kinds.length);
   for (const [at, kind] of kinds.entries()) {
-    assert.equal(await add(2, { priority: 9, ...kind }), ids[at]);
+    assert.equal(await add(2, { metadata: { request: "2" }, ...kind }), ids[at]);
   }
 });
 
@@ -199,10 +199,10 @@ Deno.test("searches, counts and purges see every item of an open list", async ()
   assert.notEqual(only(await addEach([1])), id);
 });
 
-Deno.test("a list closes when it is cancelled or moved, and stays open through other changes", async () => {
+Deno.test("a list closes when it is cancelled or moved or gets other options, and stays open when it is put off", async () => {
   const { ask, addEach, job } = await scene();
   const changes: [string, string, Json | undefined, boolean][] = [
-    ["PATCH", "", { priority: 5 }, true],
+    ["PATCH", "", { priority: 5 }, false],
     ["PATCH", "", { delay: "1h" }, true],
     ["PATCH", "", { queue: "other" }, false],
     ["PATCH", "", { concurrencyKey: "eve" }, false],

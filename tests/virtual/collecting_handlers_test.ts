@@ -22,25 +22,34 @@ Deno.test("a worker's handler declares collect, and its attempts say whether the
   assert.deepEqual(await next(), ["[3,4,5]", true]);
 });
 
-Deno.test("the node warns once when workers of one queue differ in whether a handler collects", async () => {
-  const warnings: string[] = [];
-  const { workerOf, pass } = await protocolNode({}, [], {
-    log(level, message, fields) {
-      if (fields?.event === "declaration.mixed-collect") warnings.push(`${level} ${message}`);
-    },
-  });
-  const connect = async (id: string, queue: string, declared: Json = {}) => {
+Deno.test("while only some workers declare collect, only those get lists (worker.WP1)", async () => {
+  const { workerOf, submit, ask, pass } = await protocolNode();
+  const workerWith = async (id: string, declared: Json, queues = ["default"]) => {
     const handlers = [{ name: "greet", ...declared }];
-    await workerOf(id, { handlers, queues: [queue], leaseMs: 60_000 }).work({});
-    await pass(2_000);
+    const worker = workerOf(id, { handlers, queues, leaseMs: 600_000 });
+    await worker.work({});
+    return async () => (await worker.poll(9, 1_000)).map(({ payload }) => payload).sort();
   };
-  await connect("new", "a", { collect });
-  await connect("newer", "a", { collect: { wait: "1s" } });
-  await connect("elsewhere", "b");
-  assert.deepEqual(warnings, []);
-  await connect("old", "a");
-  await connect("older", "a", { priority: 1 });
-  assert.match(only(warnings), /^warn .* greet declares collect .* Stop those with the old code/);
+  const old = await workerWith("old", {});
+  await submit({ payload: "plain" });
+  await workerWith("elsewhere", { collect }, ["other"]);
+  await submit({ payload: ["asked for"], collect: false });
+  assert.deepEqual(await old(), ['"plain"', '["asked for"]']);
+
+  await submit({ payload: "from before" });
+  const updated = await workerWith("new", { collect });
+  for (const payload of [1, 2]) await submit({ payload });
+  await submit({ payload: [3], collect: false, delivery: "at-most-once" });
+  await ask("PUT /schedule/s", {
+    every: "1m",
+    job: { name: "greet", payload: [4], collect: false },
+  });
+  await pass(70_000);
+  assert.deepEqual([await old(), await old()], [['"from before"'], []]);
+  await ask("POST /workers/pause", { id: "new" });
+  assert.deepEqual(await old(), []);
+  await ask("POST /workers/resume", { id: "new" });
+  assert.deepEqual([...await updated(), ...await updated()].sort(), ["[1,2]", "[3]", "[4]"]);
 });
 
 const MISTAKES: [Json, string, RegExp][] = [
@@ -106,33 +115,13 @@ Deno.test("the test node collects, and waiting for an open list lets its time pa
   assert.equal(Math.round((node.now.getTime() - startMs) / 60_000), 5);
 });
 
-Deno.test("an item is told when its list has another wait, size or priority", async () => {
-  const keyed = { collect: { key: "k", size: 10 } };
-  const urgent = { priority: 5, collect: { ...keyed.collect, wait: "1s" } };
-  const sender = defineJob({ name: "sender", run: (ctx) => ctx.submit(sum, 5, urgent) });
-  const { client, pass } = createTestNode({ handlers: [sum, sender] });
-  const outcomes = await client.submitMany([
-    { name: sum, payload: 1, ...keyed },
-    { name: sum, payload: 2, collect: { key: "k", size: 2 } },
-  ]);
-  const [first, small] = outcomes.map((one) => one.kind === "accepted" ? one.job : undefined);
-  assert.equal(first!.warnings, undefined);
-  assert.match(only(small!.warnings), /has another collect.size,/);
-  assert.equal((await client.submit(sum, 3, keyed)).warnings, undefined);
-  const told = /has another collect.wait and priority, .* another collect.key/;
-  assert.match(only((await client.submit(sum, 4, urgent)).warnings), told);
-  const job = await client.submit(sender, null);
-  await pass("1m");
-  assert.match(JSON.stringify(await job.logs()), told);
-});
-
 Deno.test("a list that ctx.submit begins is kept only as long as its item asks", async () => {
   const retention = { completed: "1h" };
   const sender = defineJob({ name: "sender", run: (ctx) => ctx.submit(sum, 1, { retention }) });
   const { client, pass } = createTestNode({ handlers: [sum, sender] });
   await client.submit(sender, null);
   await pass("1m");
-  const list = await client.submit(sum, 2);
+  const list = await client.submit(sum, 2, { retention });
   const { payload, retention: kept } = await list.get();
   assert.deepEqual([payload, kept?.completed], [[1, 2], 3_600_000]);
 });
@@ -158,7 +147,7 @@ Deno.test("a payload that is no list of items comes as one item, also to middlew
     handlers: [sum],
     middleware: [(_, next, payload) => (seen.push(payload), next())],
   });
-  const job = await client.submit("sum", 1);
+  const job = client.job((await client.submit("sum", 1)).id);
   await job.cancel();
   await job.retry({ payload: 7 });
   assert.equal(await job.result(), 7);

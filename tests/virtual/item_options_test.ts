@@ -1,12 +1,16 @@
 /** What the options of a job, and commands on it, mean for an item of a list. */
 import assert from "node:assert/strict";
+import { draftsOfJob } from "../../actors/deadline/job_drafts.ts";
+import { decodeJob, encodeJob } from "../../actors/job/codec.ts";
 import { NO_ITEMS } from "../../actors/job/collect/list.ts";
 import { ITEM_OPTION_ROWS, type ItemMeaning } from "../../actors/job/collect/option_table.ts";
 import { listKeyHash } from "../../actors/job/collect/receipts_driver.ts";
-import { SPEC_DEFAULTS, TAGS_MAX } from "../../actors/job/spec.ts";
+import { SPEC_DEFAULTS } from "../../actors/job/spec.ts";
 import { defineJob, type JobDefinition } from "../../mod.ts";
 import { sha256 } from "../../runtime/builtin_module_driver.ts";
 import { Fault } from "../../runtime/fault.ts";
+import { actorId } from "../../runtime/ids.ts";
+import type { Snapshot } from "../../runtime/snapshot.ts";
 import { needsRoom } from "../../runtime/store/batch.ts";
 import type { JobHandle } from "../../sdk/typescript/client/job_handle.ts";
 import { createTestNode } from "../../testing.ts";
@@ -29,22 +33,12 @@ function scene(handlers: JobDefinition<never>[] = []) {
   return { node, client, add, lists, lines: () => linesOfJobs(client) };
 }
 
-/** What `action` writes with `console.warn`. */
-async function warningsOf(action: () => Promise<unknown>): Promise<string[]> {
-  const { warn } = console;
-  const texts: string[] = [];
-  console.warn = (text: string) => void texts.push(text);
-  await action().finally(() => console.warn = warn);
-  return texts;
-}
-
 Deno.test("the reference shows the table of options (collect.O1)", async () => {
   const meanings: Record<ItemMeaning["kind"], string> = {
+    "key": "only items with the same value share a list, or count as duplicates",
     "separates": "only items with the same value share a list",
+    "first": "the list has the first item's",
     "own": "belongs to the item",
-    "first": "the list has the first item's, and an item that differs gets a warning",
-    "first-unannounced": "the list has the first item's, without a warning",
-    "latest": "the list expires when all its items have, and an item that differs gets a warning",
     "refused": "refused",
   };
   const page = await Deno.readTextFile(new URL("../../docs/reference/collect.md", import.meta.url));
@@ -76,8 +70,6 @@ Deno.test("a list's key has the form that stored lists and receipts have", () =>
 });
 
 const OTHER_VALUES: Record<string, Json> = {
-  "collect.wait": { collect: { wait: "1s" } },
-  "collect.size": { collect: { size: 50 } },
   "priority": { priority: 5 },
   "retry": { retry: { attempts: 9 } },
   "timeout": { timeout: "7s" },
@@ -85,25 +77,84 @@ const OTHER_VALUES: Record<string, Json> = {
   "delivery": { delivery: "at-most-once" },
   "retention": { retention: { failed: "1h" } },
   "maxPostponements": { maxPostponements: 0 },
-  "metadata": { metadata: { tenant: "a" } },
   "tags": { tags: ["user:2"] },
   "expires": { expires: "1h" },
 };
 
-Deno.test("an item that differs is told, and its list's log once", async () => {
-  for (const [option] of ITEM_OPTION_ROWS.filter(([, row]) => "differs" in row)) {
+const payloadsOf = (lists: readonly { payload?: unknown }[]) =>
+  lists.map(({ payload }) => JSON.stringify(payload)).sort();
+
+Deno.test("items with another option fill a list of their own, which has it (collect.O2)", async () => {
+  for (const [option] of ITEM_OPTION_ROWS.filter(([, { kind }]) => kind === "separates")) {
     const other = OTHER_VALUES[option] ?? assert.fail(`no value for ${option}`);
-    const told = RegExp(`has another (set of )?${option}[,.] `);
-    for (const [first, later] of [[{}, other], [other, {}]] as const) {
-      const { add, lines } = scene();
-      await add(0, first);
-      assert.equal((await add(1, first)).warnings, undefined, option);
-      assert.deepEqual(await lines(), [], option);
-      assert.match(only((await add(2, later)).warnings), told);
-      for (const number of [3, 4]) await add(number, later);
-      assert.match(only(await lines()), told);
-    }
+    const { client, add, lists } = scene();
+    const [plain, own] = [await add(0), await add(1, other)];
+    await client.submitMany(
+      [2, 3].map((payload) => ({ name: "digest", payload, ...payload === 3 && other })),
+    );
+    assert.deepEqual(payloadsOf(await lists()), ["[0,2]", "[1,3]"], option);
+    const [without, withIt] = [await plain.get(), await own.get()] as unknown as Json[];
+    assert.notDeepEqual(withIt![option], without![option], option);
   }
+});
+
+Deno.test("an at-most-once item runs once beside items that are retried, also from ctx.submit", async () => {
+  const ran: string[] = [];
+  const flaky = defineJob({
+    name: "flaky",
+    collect: { wait: "5m" },
+    run(_, items: string[]) {
+      ran.push(...items);
+      throw new Error("down");
+    },
+  });
+  const once = { delivery: "at-most-once" } as const;
+  const sender = defineJob({
+    name: "sender",
+    async run(ctx) {
+      await ctx.submit("flaky", "c", once);
+      await ctx.submit("flaky", "d");
+    },
+  });
+  const { node, client } = scene([flaky, sender]);
+  await client.submit("flaky", "a");
+  await client.submit("flaky", "b", once);
+  await client.submit(sender, null);
+  await node.pass("1h");
+  assert.equal(ran.sort().join(""), "aaabcddd");
+  assert.equal((await client.jobs({ name: "flaky" })).jobs.length, 2);
+});
+
+Deno.test("in an ordered key, an item with other options passes no earlier one", async () => {
+  const { node, client, add, lists } = scene();
+  await client.queues.put("default", { perKey: { ordered: true } });
+  for (const [payload, priority] of [0, 0, 5, 0].entries()) {
+    await add(payload, { priority, concurrencyKey: "ann" });
+  }
+  await node.pass("1h");
+  assert.deepEqual((await lists()).map(({ result }) => result), [[0, 1], [2], [3]]);
+});
+
+Deno.test("a repetition is recognised whatever its options, and after its handler's have changed", async () => {
+  const { world, workerOf, until, pass } = await protocolNode();
+  const declare = (id: string, priority: number) =>
+    workerOf(id, { handlers: [{ name: "greet", collect: { wait: "1h" }, priority }] }).work({});
+  const post = async (key: string, job: Json = {}) => {
+    const headers = { "content-type": "application/json", "idempotency-key": key };
+    const body = JSON.stringify({ name: "greet", ...job });
+    const answer = await until(
+      world.gateway.fetch(new Request("http://localhost/job", { method: "POST", headers, body })),
+    );
+    return answer.ok ? (await answer.json()).id : answer.status;
+  };
+  await declare("old", 1);
+  const [plain, urgent] = [await post("a"), await post("b", { priority: 5 })];
+  assert.equal(await post("a", { tags: ["x"] }), 422);
+  await pass(1_000);
+  await declare("new", 5);
+  await pass(1_000);
+  assert.deepEqual([await post("a"), await post("b", { priority: 5 })], [plain, urgent]);
+  assert.notEqual(await post("c"), plain);
 });
 
 Deno.test("items with different inherited keys share no list", async () => {
@@ -143,197 +194,118 @@ Deno.test("a digest at nine o'clock has no warning, and takes a redelivery", asy
   assert.deepEqual(await lines(), []);
 });
 
-Deno.test("options that mean the same in another order, and traces, are no difference", async () => {
-  const { add, lines } = scene();
-  await add(0, { tags: ["a", "b"], metadata: { x: "1", y: "2" }, traceContext: { baggage: "1" } });
-  const same = { tags: ["b", "a", "b"], metadata: { y: "2", x: "1" }, keepPlace: false };
-  assert.equal((await add(1, { ...same, traceContext: { baggage: "2" } })).warnings, undefined);
-  assert.deepEqual(await lines(), []);
-});
-
-Deno.test("items that begin a list together are told too, also if they fill it", async () => {
-  const { client, lines } = scene();
-  const item = (payload: number) => ({ name: "digest", payload, collect: { size: 3 } });
-  const outcomes = await client.submitMany([item(0), item(1), { ...item(2), tags: ["x"] }]);
-  const told = outcomes.map((one) => one.kind === "accepted" && one.job.warnings?.length);
-  assert.deepEqual(told, [undefined, undefined, 1]);
-  assert.match(only(await lines()), /another set of tags/);
-});
-
-Deno.test("a job's log says once that its items differ, however many they are", async () => {
-  const sender = defineJob({
-    name: "sender",
-    async run(ctx) {
-      for (const number of [1, 2, 3]) await ctx.submit("digest", number, { priority: 5 });
-    },
+Deno.test("items share a list if their options mean the same, whatever their metadata, wait and size", async () => {
+  const urgent = defineJob({ ...digest, name: "urgent", priority: 5 });
+  const { client, add, lists } = scene([urgent]);
+  const first = await add(0, { tags: ["a", "b"], metadata: { request: "1" } });
+  await add(1, {
+    tags: ["b", "a", "b"],
+    metadata: { request: "2" },
+    traceContext: { baggage: "2" },
   });
-  const { node, client, add, lines } = scene([sender]);
-  await add(0);
-  for (const senders of [1, 2]) {
-    await (await client.submit(sender, null)).result();
-    await node.pass("1m");
-    assert.equal(
-      (await lines()).filter((line) => line.includes("digest: the item")).length,
-      senders,
-    );
-  }
+  await add(2, { tags: ["a", "b"], priority: 0, retry: {}, collect: { wait: "1s", size: 2 } });
+  assert.deepEqual(payloadsOf(await lists()), ["[0,1,2]"]);
+  assert.deepEqual((await first.get()).metadata, { request: "1" });
+  const declared = await client.submit("urgent", 0);
+  assert.equal((await client.submit("urgent", 1, { priority: 5 })).id, declared.id);
 });
 
-Deno.test("a list expires only when all its items have", async () => {
-  const inHours = (hours: number) => (nowMs: number) =>
-    new Date(nowMs + hours * HOUR_MS).toISOString();
-  const cases: [
-    expiries: (string | undefined | ((nowMs: number) => string))[],
-    states: string[],
-  ][] = [
-    [["1s", "1s"], ["cancelled", "cancelled"]],
-    [["1s", undefined, "1s"], ["pending", "pending"]],
-    [[undefined, "1s"], ["pending", "pending"]],
-    [["1s", "2h", "1m"], ["pending", "cancelled"]],
-    [[inHours(0.5), inHours(2)], ["pending", "cancelled"]],
-  ];
-  for (const [expiries, states] of cases) {
-    for (const isTogether of [false, true]) {
-      const { node, client, lists } = scene();
-      await client.queues.put("default", { paused: true });
-      const items = ["a long first item, so that the others go to the journal", 1, 2]
-        .slice(0, expiries.length).map((payload, at) => {
-          const expiry = expiries[at];
-          const expires = typeof expiry === "function" ? expiry(node.now.getTime()) : expiry;
-          return { name: "digest", payload, ...expires && { expires } };
-        });
-      for (const some of isTogether ? [items] : items.map((item) => [item])) {
-        await client.submitMany(some);
-      }
-      for (const state of states) {
-        await node.pass("90m");
-        const list = only(await lists());
-        assert.deepEqual(
-          [list.state, list.payload],
-          [state, items.map(({ payload }) => payload)],
-          `${expiries}`,
-        );
-      }
-    }
-  }
-});
-
-Deno.test("the duration in expires counts from the arrival of an item that joins an overdue list", async () => {
-  async function overdueList() {
-    const parts = scene();
-    await parts.client.queues.put("default", { paused: true });
-    const startMs = parts.node.now.getTime();
-    const job = await parts.add("a long first item, so that the others go to the journal", {
-      expires: "1h",
-    });
-    const seen = async () => {
-      const { state, expiresAt } = await job.get();
-      return [state, Math.round((Date.parse(expiresAt!) - startMs) / 60_000)];
-    };
-    return { ...parts, job, seen };
-  }
-
-  const { node, client, add, seen } = await overdueList();
+Deno.test("no item runs after its expiry, or is dropped before it (collect.A4)", async () => {
+  const { node, client, add, lists } = scene();
+  await client.queues.put("default", { paused: true });
+  await add("lasting");
+  const early = await add("early", { expires: "1h" });
+  await add("dated", { expires: new Date(node.now.getTime() + HOUR_MS).toISOString() });
   await node.pass("1m");
-  await add(0, { expires: "1h" });
-  assert.deepEqual(await seen(), ["scheduled", 65]);
-  for (const minutes of [111, 161, 211]) {
-    await node.pass("50m");
-    await add(minutes, { expires: "1h" });
-    assert.deepEqual(await seen(), ["pending", minutes]);
-  }
-  assert.deepEqual(await linesOfJobs(client), []);
-  await add("shorter", { expires: "1m" });
-  await node.pass("59m");
-  assert.deepEqual(await seen(), ["pending", 211]);
-  await node.pass("2m");
-  assert.deepEqual(await seen(), ["cancelled", 211]);
-
-  const resumed = await overdueList();
-  await resumed.node.pass("60m");
-  await resumed.add(1, { expires: "1h" });
-  await resumed.node.pass("30m");
-  await resumed.client.queues.put("default", { paused: false });
-  assert.equal((await resumed.job.ended()).state, "completed");
-
-  const changed = await overdueList();
-  await changed.node.pass("60m");
-  await changed.add(1, { expires: "1h" });
-  await changed.job.update({ expires: "70m" });
-  await changed.node.pass("20m");
-  assert.deepEqual(await changed.seen(), ["cancelled", 75]);
+  await add("also early", { expires: "1h" });
+  await node.pass("50m");
+  await add("late", { expires: "1h" });
+  await add("also lasting");
+  assert.equal((await early.get()).collected?.open, false);
+  await node.pass("30m");
+  await client.queues.put("default", { paused: false });
+  await node.pass("1m");
+  const ended = async (state: string) =>
+    payloadsOf((await lists()).filter((one) => one.state === state));
+  assert.deepEqual(await ended("completed"), ['["lasting","also lasting"]', '["late"]']);
+  assert.deepEqual(await ended("cancelled"), ['["dated"]', '["early","also early"]']);
 });
 
-Deno.test("a bulk action warns if it may hit items that it doesn't mean", async () => {
-  const told = async (tags: string[], line: string, filter: Json) => {
-    const { ask } = await protocolNode();
-    let id = "";
-    for (const tag of tags) {
-      const item = { name: "greet", payload: { tag }, tags: [tag], collect: { wait: "5m" } };
-      ({ id } = await ask<{ id: string }>("POST /job", item));
+Deno.test("an open list that was stored with mixed items keeps the expiry of its last one", async () => {
+  for (const [pausedMs, state] of [[90_000, "completed"], [150_000, "cancelled"]] as const) {
+    const { world, ask, until, pass, job, workerOf } = await protocolNode();
+    await ask("PUT /queue/default", { paused: true });
+    const [id, nowMs] = [actorId(`c${"x".repeat(43)}@1`), world.clock.wallMs()];
+    const open = { ids: "", lines: 0, bytes: 5 };
+    const collect = { key: null, waitMs: 0, size: 9, bytesMax: 99, count: 2, open };
+    const list = { name: "greet", payload: "[1,2]", runAtMs: nowMs, expiry: { afterMs: 60_000 } };
+    const [deadline, draft] = draftsOfJob({ ...SPEC_DEFAULTS, ...list, collect }, {
+      id,
+      nowMs,
+      waiting: null,
+    });
+    const stored = { ...decodeJob(draft as Snapshot), lateItemsExpireAtMs: nowMs + 120_000 };
+    const body = draft!.body.replace('"C":', '"M":["tags"],"T":["user:2"],"C":');
+    assert.notEqual(body, draft!.body);
+    await until(world.system.create({ ...draft!, ...encodeJob(stored), body }));
+    await until(world.system.create(deadline!));
+    await pass(pausedMs);
+    if (state === "completed") {
+      await ask("PUT /queue/default", { paused: false });
+      const worker = workerOf("w");
+      const attempt = only(await worker.poll());
+      assert.equal(attempt.payload, "[1,2]");
+      await worker.report(attempt, { kind: "completed" });
     }
-    const body = { ...filter, ...filter.ids !== undefined && { ids: [id] } };
-    const { matched, warnings = [] } = await ask<{ matched: number; warnings?: string[] }>(
-      line,
-      body,
-    );
-    assert.equal(matched, 1, `${line} ${JSON.stringify(filter)}`);
-    return warnings;
-  };
+    assert.equal((await job(id)).state, state);
+  }
+});
+
+Deno.test("a bulk action by a tag takes exactly the items that have it", async () => {
   const actions: [string, Json][] = [
     ["POST /jobs/purge", { queued: true }],
-    ["POST /jobs/purge", { queued: true, dryRun: true }],
     ["POST /jobs/cancel", {}],
     ["POST /jobs/run", { state: "scheduled" }],
   ];
-  const users = ["user:1", "user:2", "user:3"];
   for (const [line, terms] of actions) {
-    assert.match(only(await told(users, line, { ...terms, tag: "user:1" })), /had different tags/);
-    assert.match(
-      only(await told(users, line, { ...terms, search: "user:2" })),
-      /don't match the search/,
-    );
-    assert.deepEqual(await told(users, line, { ...terms, name: "greet" }), []);
-    assert.deepEqual(await told(["user:1", "user:1"], line, { ...terms, tag: "user:1" }), []);
-    assert.deepEqual(await told(["user:1"], line, { ...terms, search: "user:1" }), []);
+    const { ask } = await protocolNode();
+    for (const [payload, user] of ["ann", "bob", "bob", "ann"].entries()) {
+      const key = payload < 2 ? "one" : "two";
+      await ask("POST /job", {
+        name: "greet",
+        payload,
+        tags: [user],
+        collect: { key, wait: "5m" },
+      });
+    }
+    assert.equal((await ask<Json>(line, { ...terms, tag: "ann" })).warnings, undefined);
+    const { jobs } = await ask<{ jobs: Json[] }>("GET /jobs?state=scheduled");
+    assert.deepEqual(payloadsOf(jobs), ["[1]", "[2]"], line);
   }
-  assert.match(only(await told(users, "POST /jobs/cancel", { ids: [] })), /lists of several items/);
 });
 
-Deno.test("a bulk action by the tag of a later item says that it leaves that item", async () => {
-  const { ask } = await protocolNode();
-  const add = (queue: string, tags: string[]) =>
-    ask("POST /job", { name: "greet", queue, payload: 1, tags, collect: { wait: "5m" } });
-  const purge = async (filter: Json, line = "POST /jobs/purge") => {
-    const body = { ...line.endsWith("purge") && { queued: true }, ...filter };
-    const { matched, warnings = [] } = await ask<{ matched: number; warnings?: string[] }>(
-      line,
-      body,
-    );
-    return { matched, warnings };
-  };
-  for (const user of [1, 2, 3]) await add("few", ["all", `user:${user}`]);
+Deno.test("a bulk action by a search warns that it takes whole lists", async () => {
   for (
-    const told of [
-      await purge({ tag: "user:2" }),
-      await purge({ tag: "user:3", dryRun: true }),
-      await purge({ tag: "user:2", queue: "few" }, "POST /jobs/cancel"),
-    ]
+    const [line, terms] of [["POST /jobs/purge", { queued: true }], [
+      "POST /jobs/cancel",
+      {},
+    ]] as const
   ) {
-    assert.equal(told.matched, 0);
-    assert.match(only(told.warnings), /leaves out lists in which only a later item has this tag/);
+    for (const users of [["bob"], ["ann", "bob"]]) {
+      const { ask } = await protocolNode();
+      for (const payload of users) {
+        await ask("POST /job", { name: "greet", payload, collect: { wait: "5m" } });
+      }
+      const { warnings = [] } = await ask<{ warnings?: string[] }>(line, {
+        ...terms,
+        search: "bob",
+      });
+      assert.equal(/don't match the search/.test(warnings.join()), users.length > 1, line);
+    }
   }
-  for (const filter of [{ tag: "user:4" }, { tag: "user:2", queue: "other" }]) {
-    assert.deepEqual(await purge(filter), { matched: 0, warnings: [] });
-  }
-  for (let user = 1; user <= 2 * TAGS_MAX; user++) await add("many", [`user:${user}`]);
-  const last = await purge({ tag: `user:${2 * TAGS_MAX}` });
-  assert.match(only(last.warnings), /may leave out items with this tag/);
-  assert.match(only((await purge({ tag: "user:1" })).warnings), /had different tags/);
-  assert.deepEqual(await purge({ tag: "user:2" }), { matched: 0, warnings: [] });
 });
 
-Deno.test("a command on an item's handle says that it hits the other items", async () => {
+Deno.test("an item's handle refuses commands, and client.job commands its list", async () => {
   const commands: Record<string, (job: JobHandle) => Promise<unknown>> = {
     cancel: (job) => job.cancel(),
     revoke: (job) => job.revoke(),
@@ -341,22 +313,30 @@ Deno.test("a command on an item's handle says that it hits the other items", asy
     update: (job) => job.update({ priority: 9 }),
     amend: (job) => job.amend({ retention: { completed: "1h" } }),
     signal: (job) => job.signal("approved", true),
-    retry: (job) => job.result().then(() => job.retry({ fromStart: true })),
-    purge: (job) => job.result().then(() => job.purge()),
-    descendants: (job) => job.result().then(() => job.purge({ descendants: true })),
+    dropSignals: (job) => job.dropSignals("approved"),
+    retry: (job) => job.retry({ fromStart: true }),
+    purge: (job) => job.purge(),
+    descendants: (job) => job.purge({ descendants: true }),
   };
-  for (const [name, command] of Object.entries(commands)) {
-    const { add } = scene();
-    const alone = await add(0, { collect: { key: "alone" } });
-    assert.deepEqual(await warningsOf(() => command(alone)), [], name);
-    await add(1);
-    const shared = await add(2);
-    assert.match(
-      only(await warningsOf(() => command(shared))),
-      /(2|several) items, .* applies to all/,
-      name,
-    );
+  const { client, add } = scene();
+  const items = [await add("ann"), await add("bob", { idempotencyKey: "b" })];
+  const many = only(await client.submitMany([{ name: "digest", payload: "eve" }]));
+  assert.ok(many.kind === "accepted");
+  for (const item of [...items, many.job]) {
+    for (const [name, command] of Object.entries(commands)) {
+      await assert.rejects(
+        command(item),
+        { name: "TypeError", message: /client\.job\(id\)/ },
+        name,
+      );
+    }
   }
+  assert.equal((await client.job(items[0]!.id).runNow()).warnings, undefined);
+  assert.deepEqual(await items[1]!.result(), ["ann", "bob", "eve"]);
+  assert.equal(
+    (await (await add([1], { collect: false, delay: "1h" })).cancel()).state,
+    "cancelled",
+  );
 });
 
 const keyed = defineJob({
@@ -446,18 +426,15 @@ Deno.test("a repetition may name a wait that the first call left to the handler,
   }
 });
 
-Deno.test("a repetition whose list is gone says what follows, however the list has ended", async () => {
-  const { node, add } = scene();
-  const options = { idempotencyKey: "e1" };
-  const list = await add(1, options);
-  assert.equal((await add(1, options)).warnings, undefined);
+Deno.test("a repetition whose list is gone adds nothing", async () => {
+  const { node, client, add, lists } = scene();
+  const options = { idempotencyKey: "e1", tags: ["ann"] };
+  const list = client.job((await add(1, options)).id);
   await list.cancel();
   await list.purge();
   for (const _ of ["at once", "after the deletion"]) {
-    const told = /not added again.*has completed.*has run.*purged early.*another idempotency key/;
-    assert.match(only((await add(1, options)).warnings), told);
-    const together = await Promise.all([add(1, options), add(2)]);
-    assert.match(only(together[0].warnings), told);
+    const { id, warnings } = await add(1, options);
+    assert.deepEqual([id, warnings, await lists()], [list.id, undefined, []]);
     await node.pass("1h");
   }
 });

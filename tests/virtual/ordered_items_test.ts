@@ -14,9 +14,6 @@ import { linesOfJobs } from "../support/warnings.ts";
 
 const KEY = { queue: "default", concurrencyKey: "doc-7" };
 
-const CLOSED = /closed before it was full, because another job has followed it.*"doc-7"/;
-const OVERTAKES = /runs before that list's earlier items. For strict order/;
-
 type Call = Json & { readonly name: string; readonly payload: string };
 
 const upsert = (payload: string, options: Json = {}): Call => ({
@@ -102,18 +99,16 @@ Deno.test("no item overtakes a job of its ordered key", async () => {
       last,
     ]);
     assert.deepEqual(await made.outcome(), [["v0", "v1"], "remove", ["v2", "v3"], "remove"], way);
-    assert.match(only(await linesOfJobs(made.client)), CLOSED, way);
   }
 });
 
 const digest = (payload: string) => upsert(payload, { collect: { key: payload[0] } });
 
-Deno.test("several lists of one ordered key fill side by side, and say so once", async () => {
+Deno.test("several lists of one ordered key fill side by side", async () => {
   for (const [way, submitAll] of Object.entries(WAYS)) {
     const made = await scene();
     await submitAll(made, ["a1", "b1", "a2", "b2", "a3", "b3"].map(digest));
     assert.deepEqual(await made.outcome(), [["a1", "a2", "a3"], ["b1", "b2", "b3"]], way);
-    assert.match(only(await linesOfJobs(made.client)), OVERTAKES, way);
   }
 });
 
@@ -122,8 +117,6 @@ Deno.test("a plain job behind other lists closes each of them", async () => {
     const made = await scene();
     await submitAll(made, [digest("a1"), digest("b1"), remove(), digest("a2"), digest("b2")]);
     assert.deepEqual(await made.outcome(), [["a1"], ["b1"], "remove", ["a2"], ["b2"]], way);
-    const lines = await linesOfJobs(made.client);
-    assert.deepEqual(lines.map((line) => CLOSED.test(line)), [true, true], way);
   }
 });
 
@@ -311,7 +304,6 @@ Deno.test("an item that names its key joins no list that takes its place later",
   await node.pass("1s");
   await submit(upsert("named"));
   assert.deepEqual(await outcome(), ["remove", ["named"], ["inherited"]]);
-  assert.ok((await linesOfJobs(client)).some((line) => /closed.*has inherited/.test(line)));
 });
 
 Deno.test("behind any backlog, a list fills until a job follows it, even if it joins again (order.ST1)", async () => {

@@ -7,12 +7,12 @@
  *
  * Invariants: collect.A1. An addition and the start are commits of the same job, so an item is either in the list that
  * the handler gets, or refused. collect.A2. The receipts of items are committed with them. collect.A3. A stored body has
- * at least half of its list, so that the limits on what is read at once still hold roughly.
+ * at least half of its list, so that the limits on what is read at once still hold roughly. collect.A4. A list that
+ * expires takes no item once it is due, because its expiry counts from then.
  * @module
  */
 import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
 import { invariant } from "../../../runtime/fault.ts";
-import { draftOfDeadline } from "../../deadline/behaviour.ts";
 import { encodeSpec } from "../codec.ts";
 import { dueWithin } from "../commands/commands.ts";
 import { withBody } from "../commands/respec.ts";
@@ -22,7 +22,6 @@ import type { JobSpec } from "../spec.ts";
 import { isUntouched } from "../start.ts";
 import type { JobState } from "../state.ts";
 import { type JobChange, type JobStep, transitionTo, unchanged, withState } from "../step.ts";
-import { expiryOfLateItems } from "./late_items.ts";
 import {
   type Addition,
   additionOf,
@@ -34,7 +33,7 @@ import {
   type OpenSpec,
   withAddition,
 } from "./list.ts";
-import { withOptionsOf, withOvertaking } from "./mixed_options.ts";
+import { countAlike } from "./option_table.ts";
 
 /** The journal with the additions to an open list. */
 export const ITEMS_STREAM = "items";
@@ -61,6 +60,11 @@ export function withoutItems(spec: JobSpec): JobSpec {
   return { ...spec, ...open, payload: "null" };
 }
 
+/** An item's spec without what is large and never compared. */
+export function optionsOfItem({ traceContext: _, ...spec }: OpenSpec): OpenSpec {
+  return { ...spec, payload: "null" };
+}
+
 /** An open list, and the message with items for it. */
 interface Offering {
   readonly spec: OpenSpec;
@@ -68,44 +72,42 @@ interface Offering {
   readonly context: ReducerContext;
 }
 
-/** A list that has expired, and is about to be cancelled, would take new items with it. */
+/** A list that can't take the first item closes, and keeps its time. */
 function offered(job: JobState, offering: Offering): JobStep {
-  const { spec, message: { closes }, context: { nowMs } } = offering;
+  const { spec, message, context: { nowMs } } = offering;
   const { lines } = spec.collect.open;
   invariant(lines === (job.tail?.lines ?? lines), "a list was read without its tail");
-  if (!closes && !isExpired(job, nowMs)) return added(job, offering);
-  const list = { ...NONE_TAKEN, ...(closes && { isNews: closes }) };
-  return closing(transitionTo(job, {}, { nowMs, reply: { kind: "done", list } }), spec);
+  const items = message.items.slice(0, countAlike(spec, message.options)); // (collect.O2)
+  if (items.length > 0 && !message.closes && !isTooOld(job, nowMs)) {
+    return added(job, { ...offering, message: { ...message, items } });
+  }
+  return closing(transitionTo(job, {}, { nowMs, reply: { kind: "done", list: NONE_TAKEN } }), spec);
 }
 
-function added(job: JobState, { spec: before, message, context }: Offering): JobStep {
-  const { items, options, receipts } = message;
-  const { nowMs } = context;
-  const { lines } = before.collect.open;
-  const { taken, isNextKnown, isFull } = offer(before, items);
-  const joining = options.slice(0, taken.length);
-  const { list, differences } = withOptionsOf(before, joining);
-  const spec = message.overtakes && taken.length > 0 ? withOvertaking(list) : list;
-  const told = { taken: taken.length, isNextKnown, differences };
-  const news = spec !== list && { isNews: true } as const;
-  const reply = { kind: "done", list: { ...told, ...news } } as const;
+/** (collect.A4) One that has expired, and is about to be cancelled, would take new items with it. */
+function isTooOld(job: JobState, nowMs: number): boolean {
+  if (job.spec.expiry === undefined) return false;
+  return job.state === "pending" || nowMs >= job.runAtMs || isExpired(job, nowMs);
+}
+
+function added(job: JobState, { spec, message, context: { nowMs } }: Offering): JobStep {
+  const { items, receipts } = message;
+  const { lines } = spec.collect.open;
+  const { taken, isNextKnown, isFull } = offer(spec, items);
+  const reply = { kind: "done", list: { taken: taken.length, isNextKnown } } as const;
   if (taken.length === 0 && !isFull) return unchanged(job, reply);
   const inserts = receipts.slice(0, taken.filter(({ id }) => id !== undefined).length);
-  const isPutOff = spec.expiry !== undefined && spec.expiry !== before.expiry;
-  if (isPutOff) inserts.push(draftOfDeadline(spec, context)!);
-  const expiry = expiryOfLateItems({ ...job, spec }, joining, nowMs);
   const addition = additionOf(taken);
   const longer = taken.length === 0 ? spec : withAddition(spec, addition, lines);
   if (isFull) {
     const due = dueWithin(job, { nowMs, atMs: 0 });
-    const step = transitionTo(job, { ...due, ...expiry }, { nowMs, reply });
+    const step = transitionTo(job, due, { nowMs, reply });
     return closing({ ...step, carries: { inserts } }, longer);
   }
   const storedChars = job.tail?.storedChars ?? spec.payload.length;
   const isDoubled = longer.payload.length > 2 * storedChars; // (collect.A3)
-  // Only the body has the options.
-  const tail = isDoubled || spec !== before ? undefined : { lines: lines + 1, storedChars };
-  const step = transitionTo(job, { tail, ...expiry }, { nowMs, reply });
+  const tail = isDoubled ? undefined : { lines: lines + 1, storedChars };
+  const step = transitionTo(job, { tail }, { nowMs, reply });
   const state = { ...step.state, spec: tail ? withAddition(spec, addition, tail.lines) : longer };
   const body = encodeSpec(state);
   const journal = { stream: ITEMS_STREAM, texts: [lineOf(addition)] };
@@ -115,9 +117,10 @@ function added(job: JobState, { spec: before, message, context }: Offering): Job
 
 /**
  * Applies what follows for the job's list from any message but `collect`. It closes when the job
- * starts or ends, or when a user changes whom it belongs to. A closed one may get another payload.
+ * starts or ends, when a user changes whom it belongs to, or when it is due and expires. A closed one may get another
+ * payload.
  */
-export function settleList(step: JobStep, { before, message }: JobChange): JobStep {
+export function settleList(step: JobStep, { before, message, context }: JobChange): JobStep {
   const { state } = step;
   const { spec } = state;
   if (!spec.collect || message.kind === "collect") return step;
@@ -128,7 +131,7 @@ export function settleList(step: JobStep, { before, message }: JobChange): JobSt
   }
   const isMoved = spec.queue !== before.spec.queue ||
     spec.concurrencyKey !== before.spec.concurrencyKey;
-  if (isMoved || !isUntouched(state)) return closing(step, spec);
+  if (isMoved || !isUntouched(state) || isTooOld(state, context.nowMs)) return closing(step, spec);
   return step.carries?.body === undefined ? step : withState(step, { ...state, tail: undefined });
 }
 

@@ -91,14 +91,6 @@ export function offer({ collect }: OpenSpec, items: readonly Item[]): Offer {
   return { taken: items, isNextKnown: false, isFull: count + items.length === size };
 }
 
-/** What is to be announced about the items that have joined a list (mixed_options.ts). */
-export interface Differences {
-  /** For each item, the options in which it differs. */
-  readonly ofItems: readonly (readonly string[])[];
-  /** Those in which no earlier item of the list has differed. */
-  readonly news: readonly string[];
-}
-
 /** Some items as they are appended to a list. */
 export interface Addition {
   readonly count: number;

@@ -1,72 +1,57 @@
 /**
- * OptionTable: what each option of a job means on an item. The refusals, the key of a list and the warnings come from it.
+ * OptionTable: what each option of a job means on an item. The refusals, and which items share a list, come from it.
  *
- * Invariant: collect.O1. Every option of a submission has a row (gateway/jobs/job_request.ts lets the compiler
- * check that), and the reference shows the same rows (tests/virtual/item_options_test.ts).
+ * Invariants: collect.O1. Every option of a submission has a row (gateway/jobs/job_request.ts lets the compiler
+ * check that), and the reference shows the same rows (tests/virtual/item_options_test.ts). collect.O2. An item joins only
+ * a list that has its value in every row that is a key or separates.
  * @module
  */
-import { expiresAtMs } from "../deadlines/expiry.ts";
-import type { JobSpec } from "../spec.ts";
-import { dueAtMs, type OpenSpec } from "./list.ts";
+import { ownRulesOf } from "../retry_policy.ts";
+import type { JobTemplate } from "../spec.ts";
+import type { OpenSpec } from "./list.ts";
 
-type Differs = (item: OpenSpec, list: OpenSpec) => boolean;
-
-/** What an option means on an item. */
+/** What an option means on an item. `of` gives the same JSON for values that mean the same. */
 export type ItemMeaning =
   /** An item can't have it. */
   | { readonly kind: "refused"; readonly instead: string }
+  /** Only items with the same value share a list, or count as repetitions of each other. */
+  | { readonly kind: "key"; readonly of: (item: OpenSpec) => unknown }
   /** Only items with the same value share a list. */
-  | { readonly kind: "separates"; readonly of: (item: OpenSpec) => unknown }
-  /** The list has that of its first item, and a later item that differs is announced, with `effect` if there is one. */
-  | { readonly kind: "first"; readonly differs: Differs; readonly effect?: string }
-  /** The list has the latest time of all its items, and an item that differs is announced. */
-  | { readonly kind: "latest"; readonly differs: Differs; readonly effect: string }
-  /** The list has that of its first item. Libraries set it anew for each call, so a difference is no mistake. */
-  | { readonly kind: "first-unannounced" }
+  | { readonly kind: "separates"; readonly of: (item: JobTemplate) => unknown }
+  /** The list has that of its first item. Senders set it anew for each item, so it would end all batching. */
+  | { readonly kind: "first" }
   /** It concerns only the item itself. */
   | { readonly kind: "own" };
 
-/** Waits that were computed for one moment end this close together, ms: a tenth of the list's wait, within these bounds. */
-const SAME_MOMENT_MS_MIN = 500;
-const SAME_MOMENT_MS_MAX = 60_000;
-
 const AFTER_WAIT = "a list is due after collect.wait";
 
-/** The order of the rows that separate is part of stored ids (`listKeyHash`). */
+/** The order of the keys is part of stored ids (`listKeyHash`). */
 export const ITEM_OPTIONS = {
-  "name": separates(({ name }) => name),
-  "queue": separates(({ queue }) => queue),
-  "concurrencyKey": separates(({ concurrencyKey }) => concurrencyKey),
-  "collect.key": separates(({ collect }) => collect.key),
+  "name": key(({ name }) => name),
+  "queue": key(({ queue }) => queue),
+  "concurrencyKey": key(({ concurrencyKey }) => concurrencyKey),
+  "collect.key": key(({ collect }) => collect.key),
+
+  "priority": separates(({ priority }) => priority),
+  "retry": separates(({ retry }) =>
+    ownRulesOf(retry).map((
+      [rule, value],
+    ) => [rule, typeof value === "object" ? setOf(value) : value])
+  ),
+  "timeout": separates(({ timeoutMs }) => timeoutMs),
+  "sla": separates(({ sla }) => [sla.startWithinMs, sla.finishWithinMs, sla.succeedWithinMs]),
+  "delivery": separates(({ delivery, hasOwnDelivery }) => [delivery, hasOwnDelivery]),
+  "retention": separates(({ retention }) => [retention.completedMs, retention.failedMs]),
+  "maxPostponements": separates(({ maxPostponements }) => maxPostponements),
+  "tags": separates(({ tags }) => setOf(tags)),
+  "expires": separates(({ expiry }) => expiry),
+
+  "collect.wait": { kind: "first" },
+  "collect.size": { kind: "first" },
+  "metadata": { kind: "first" },
+  "traceContext": { kind: "first" },
 
   "payload": { kind: "own" },
-
-  "collect.wait": { kind: "first", differs: isDueAtOtherTime },
-  "collect.size": first(({ collect }) => collect.size),
-  "priority": first(({ priority }) => priority),
-  "retry": first(({ retry: { attempts, backoff, baseMs, factor, maxMs, jitter, on, notOn } }) => [
-    [attempts, backoff, baseMs, factor, maxMs, jitter],
-    [setOf(on), setOf(notOn)],
-  ]),
-  "timeout": first(({ timeoutMs }) => timeoutMs),
-  "sla": first(({ sla }) => [sla.startWithinMs, sla.finishWithinMs, sla.succeedWithinMs]),
-  "delivery": first(({ delivery }) => delivery),
-  "retention": first(({ retention }) => [retention.completedMs, retention.failedMs]),
-  "maxPostponements": first(({ maxPostponements }) => maxPostponements),
-  "metadata": first(({ metadata = {} }) =>
-    Object.keys(metadata).sort().map((name) => [name, metadata[name]])
-  ),
-  "tags": {
-    ...first(({ tags }) => setOf(tags)),
-    effect: "A search or a purge by tag finds the whole list, and only by the first item's tags",
-  },
-  "traceContext": { kind: "first-unannounced" },
-
-  "expires": {
-    ...first(({ expiry }) => expiry),
-    kind: "latest",
-    effect: "The list expires only when all its items have, so an item can run after its expiry",
-  },
 
   "id": refused(
     "an item has no job of its own. To make it safe to repeat, give it an idempotency key",
@@ -87,52 +72,49 @@ export type ItemOption = keyof typeof ITEM_OPTIONS;
 /** The rows of {@link ITEM_OPTIONS}, in their order. */
 export const ITEM_OPTION_ROWS = Object.entries(ITEM_OPTIONS) as [ItemOption, ItemMeaning][];
 
-const SEPARATING = ITEM_OPTION_ROWS.flatMap(([, row]) => row.kind === "separates" ? row.of : []);
-const ANNOUNCED = ITEM_OPTION_ROWS.flatMap(([option, row]) =>
-  "differs" in row ? { option, differs: row.differs } : []
+const KEYS = ITEM_OPTION_ROWS.flatMap(([, row]) => row.kind === "key" ? row.of : []);
+const SEPARATING = ITEM_OPTION_ROWS.flatMap(([option, row]) =>
+  row.kind === "separates" ? { option, of: row.of } : []
 );
 
-/** The values of the options that items must have in common to share a list. */
+/** The values of the options that are the key of the item's lists. */
 export function separatingValuesOf(item: OpenSpec): unknown[] {
-  return SEPARATING.map((of) => of(item));
+  return KEYS.map((of) => of(item));
 }
 
-/** The announced options in which the item differs from the list, or from that list's first item. */
-export function differencesOf(item: OpenSpec, list: OpenSpec): ItemOption[] {
-  return ANNOUNCED.filter(({ differs }) => differs(item, list)).map(({ option }) => option);
+/** Tells whether the request of an item names an option that separates. */
+export function namesSeparatingOption(
+  request: { readonly [Name in ItemOption]?: unknown },
+): boolean {
+  return SEPARATING.some(({ option }) => request[option] !== undefined);
 }
 
-/** The list with the expiry that it has once the item has joined, so that no item is dropped before its own time. */
-export function withLatestExpiry<List extends JobSpec>(list: List, { expiry }: JobSpec): List {
-  if (list.expiry === undefined) return list;
-  const { expiry: _, ...unlimited } = list;
-  if (expiry === undefined) return unlimited as List;
-  const isLater = expiresAtMs({ expiry, runAtMs: list.runAtMs })! > expiresAtMs(list)!;
-  return isLater ? { ...list, expiry } : list;
+/** The separating options in which `item` differs from `other`, with its values. */
+export function departuresOf(item: JobTemplate, other: JobTemplate): [ItemOption, unknown][] {
+  return SEPARATING.filter(({ of }) => JSON.stringify(of(item)) !== JSON.stringify(of(other)))
+    .map(({ option, of }) => [option, of(item)]);
 }
 
-/** A digest for nine o'clock gets another `wait` with each item, and they all mean the same. */
-function isDueAtOtherTime(item: OpenSpec, list: OpenSpec): boolean {
-  const { waitMs } = list.collect;
-  if (item.collect.waitMs === waitMs) return false;
-  const closeMs = Math.min(Math.max(waitMs / 10, SAME_MOMENT_MS_MIN), SAME_MOMENT_MS_MAX);
-  return Math.abs(dueAtMs(item) - dueAtMs(list)) > closeMs;
+/** How many of the first of these items of its key may join the list (collect.O2). */
+export function countAlike(list: JobTemplate, items: readonly JobTemplate[]): number {
+  const textOf = (spec: JobTemplate) => JSON.stringify(SEPARATING.map(({ of }) => of(spec)));
+  const own = textOf(list);
+  const end = items.findIndex((item) => textOf(item) !== own);
+  return end < 0 ? items.length : end;
 }
 
 function refused(instead: string): Extract<ItemMeaning, { kind: "refused" }> {
   return { kind: "refused", instead };
 }
 
-function separates(of: (item: OpenSpec) => unknown): Extract<ItemMeaning, { kind: "separates" }> {
-  return { kind: "separates", of };
+function key(of: (item: OpenSpec) => unknown): Extract<ItemMeaning, { kind: "key" }> {
+  return { kind: "key", of };
 }
 
-/** `of` gives the same JSON for values that mean the same. */
-function first(of: (spec: OpenSpec) => unknown): Extract<ItemMeaning, { kind: "first" }> {
-  return {
-    kind: "first",
-    differs: (item, list) => JSON.stringify(of(item)) !== JSON.stringify(of(list)),
-  };
+function separates(
+  of: (item: JobTemplate) => unknown,
+): Extract<ItemMeaning, { kind: "separates" }> {
+  return { kind: "separates", of };
 }
 
 function setOf(texts: readonly string[]): string[] {

@@ -28,8 +28,8 @@ const WHAT = "job body";
  * read as fields. Only annotations: d metadata · t trace context · c origin of the concurrency key ·
  * u unique key · o the delivery is its own · i inherited retry rules · p most postponements · n order of its call from SQL ·
  * w ordered keys of its callers · C its list [key, wait ms, size, most bytes, count], or false · k incarnation ·
- * q it keeps its place · M the options in which its items have differed · T the tags of its later items ·
- * P it follows a priority.
+ * q it keeps its place · V the variant of an item ·
+ * P it follows a priority. Not to be used again: M, T.
  */
 const KNOWN = new Set("nqprytszogkcxfedwlaviuhbmjLOD_");
 /**
@@ -74,8 +74,7 @@ export function encodeBody(spec: JobSpec, createdAtMs: number): string {
   }
   const annotated = annotate(JSON.stringify(options), {
     C: collect && [collect.key, collect.waitMs, collect.size, collect.bytesMax, collect.count],
-    M: collect ? collect.mixed : undefined,
-    T: collect ? collect.laterTags : undefined,
+    V: collect ? collect.variant : undefined,
     m: spec.namespaces,
     j: spec.submitter,
     h: retry.asked === false ? 1 : undefined,
@@ -172,9 +171,8 @@ function decodeList(annotations: Fields, fields: Fields): ItemList | false {
     numbers.every((one) => typeof one === "number");
   if (!isRead) throw annotations.wrong("C", "key and four numbers");
   const [waitMs, size, bytesMax, count] = numbers as [number, number, number, number];
-  const mixed = annotations.raw("M") !== undefined && { mixed: annotations.texts("M") };
-  const tags = annotations.raw("T") !== undefined && { laterTags: annotations.texts("T") };
-  const list = { key, waitMs, size, bytesMax, count, ...mixed, ...tags };
+  const variant = annotations.text("V", undefined);
+  const list = { key, waitMs, size, bytesMax, count, ...(variant !== undefined && { variant }) };
   if (fields.raw("O") === undefined) return list;
   const [ids, lines, bytes] = fields.list("O");
   if (typeof ids === "string" && typeof lines === "number" && typeof bytes === "number") {

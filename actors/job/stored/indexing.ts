@@ -14,8 +14,7 @@ import {
   subLane,
   subLaneName,
 } from "../../../runtime/snapshot.ts";
-import { laterTagsOf } from "../collect/later_tags.ts";
-import { isOpen } from "../collect/list.ts";
+import { hasList, isOpen } from "../collect/list.ts";
 import { isCancelledByDeadline } from "../deadlines/cancel_time.ts";
 import { failedAtMs, failureOf, isHeldGroup, isRetryingGroup } from "../failure/group.ts";
 import { keptPlaceOf, LABEL_KEPT_PLACE } from "../kept_place.ts";
@@ -61,7 +60,6 @@ export const label = {
   name: (name: string): string => `name=${name}`,
   queue: (queue: string): string => `queue=${queue}`,
   tag: (tag: string): string => `tag=${tag}`,
-  laterTag: (tag: string): string => `later-tag=${tag}`,
   schedule: (scheduleId: string): string => `schedule=${scheduleId}`,
   flow: (flowId: string): string => `flow=${flowId}`,
   /** Of an unfinished job of this handler that has a unique key and namespaces. */
@@ -118,11 +116,19 @@ export function levelOfLane(lane: string): number {
   return at < 0 ? 0 : Number(name.slice(at + SUSPECTS.length));
 }
 
+/** In the name of a handler's lane for lists, which only those get that collect, if there are any. */
+const LISTS = "%2Blist";
+
+export function isListLane(lane: string): boolean {
+  return subLaneName(lane)?.includes(LISTS) === true;
+}
+
 export function laneOfJob({ spec, waiting, suspicion }: JobState): string {
   const { name, delivery } = spec;
   const base = laneOf(spec.queue, spec.concurrencyKey);
   if (waiting !== "handler") return base;
-  const own = escaped(name) + (largeInputChars(spec) > 0 ? LARGE_MARK : "");
+  const own = escaped(name) + (hasList(spec) ? LISTS : "") +
+    (largeInputChars(spec) > 0 ? LARGE_MARK : "");
   if (delivery === "at-most-once") return subLane(base, own + AT_MOST_ONCE);
   return subLane(base, own + (suspicion ? SUSPECTS + suspicion.level : ""));
 }
@@ -182,7 +188,7 @@ export function indexingOf(job: JobState): Indexing {
   const waits = isAwaiting(job);
   const isControl = isRemoteControl(spec);
   const isCommon = spec.concurrencyKey === null && spec.delivery === "at-least-once" &&
-    job.suspicion === undefined && largeInputChars(spec) === 0;
+    job.suspicion === undefined && spec.collect === undefined && largeInputChars(spec) === 0;
   return {
     wakeAtMs: wakeAtMs(job),
     lane: isCommon ? lane : laneOfJob(job),
@@ -392,7 +398,6 @@ export function failureIn({ labels }: Indexing): string | undefined {
 function furtherLabelsOf(job: JobState, room: number): readonly string[] {
   const { spec, running } = job;
   const labels = spec.tags.map(label.tag);
-  if (spec.collect) labels.push(...laterTagsOf(spec).map(label.laterTag));
   if (spec.scheduleId !== undefined) labels.push(label.schedule(spec.scheduleId));
   // It takes the room of a schedule's label, because those jobs have no unique key.
   if (spec.uniqueKey !== undefined && spec.namespaces !== undefined && job.finishedAtMs === null) {

@@ -31,7 +31,7 @@ export class ReceivedOffers {
 
   add(offer: Offer, { from, nowMs }: { from: InstanceId; nowMs: number }): ReceivedOffer {
     const { queue, name, level, needsNewPoll, polls = 1, validForMs = VALID_MS } = offer;
-    const kind = `${from} ${name} ${queue} ${offer.except?.pool ?? ""}`;
+    const kind = `${from} ${name} ${queue} ${offer.except?.pool ?? ""} ${offer.needsCollect}`;
     const key = `${kind}${needsNewPoll ? ` ${level} ${offer.process}` : ""}`;
     if (!this.#offers.has(key)) this.drop(({ untilMs }) => untilMs < nowMs);
     const received = { offer, from, polls, untilMs: nowMs + validForMs };

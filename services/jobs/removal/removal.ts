@@ -17,7 +17,7 @@ import { ownRefusalOf } from "../bulk/choice.ts";
 import { Consequences } from "../bulk/consequences.ts";
 import { unknownAfter } from "../bulk/refusals.ts";
 import { mapConcurrently } from "../concurrently.ts";
-import { bulkListWarningsOf, listWarningsOf } from "../list_warnings.ts";
+import { bulkListWarningsOf } from "../list_warnings.ts";
 import { purgeJob, type PurgeOutcome, refusalOfFlow } from "../purge.ts";
 import type { BulkRequest, RequestedBy, Unmet } from "../requests.ts";
 import { eraseInFlow } from "./erasure.ts";
@@ -68,8 +68,7 @@ export async function purgeOne(
   if (job?.upfront === undefined) {
     const outcome = await purgeJob(deps.system, id, asked.onBehalfOf);
     if (outcome.kind === "purged") await deps.receipts?.purged([id]);
-    const warnings = job && outcome.kind === "purged" ? listWarningsOf(job.spec) : [];
-    return warnings.length > 0 ? { kind: "purged", warnings } : outcome;
+    return outcome;
   }
   const removal = new Removal(deps, {
     command: "purge",

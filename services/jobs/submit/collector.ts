@@ -1,17 +1,17 @@
 /**
  * Collector: brings items into the lists of their keys.
  *
- * Intuition: the items of a key go in rounds, one at a time. A round looks for their receipts, and offers the items
+ * Intuition: the items of a key (and of a variant: variant_driver.ts) go in rounds, one at a time. A round looks for their receipts, and offers the items
  * that have none to the key's latest job. Once that has closed, the key's actor admits the next job in its place.
  *
  * Invariants: collect.C1. An item is answered only when it is durable. collect.C2. It is in one list, however often it is
  * repeated, and through whichever nodes: receipts are read after it is known which lists have closed, and the open one
- * knows its own items. collect.C3. Items keep the order of their calls. When one fails, those behind it fail too, so
+ * knows its own items. collect.C3. The items of a line keep the order of their calls. When one fails, those behind it fail too, so
  * that they can be repeated in their order.
  * Not here: the list itself (actors/job/collect/), and its place in an ordered key (list_order.ts).
  * @module
  */
-import { withoutItems } from "../../../actors/job/collect/additions.ts";
+import { optionsOfItem, withoutItems } from "../../../actors/job/collect/additions.ts";
 import {
   additionOf,
   closed,
@@ -21,12 +21,7 @@ import {
   type OpenSpec,
   withAddition,
 } from "../../../actors/job/collect/list.ts";
-import {
-  optionsOfItem,
-  warningOfItem,
-  warningOfList,
-  withOptionsOf,
-} from "../../../actors/job/collect/mixed_options.ts";
+import { countAlike } from "../../../actors/job/collect/option_table.ts";
 import {
   decodeReceipt,
   draftOfReceipt,
@@ -37,6 +32,7 @@ import {
   receiptId,
   receiptKeptMs,
 } from "../../../actors/job/collect/receipts_driver.ts";
+import { listIdIn, type ListLine, nameOfLine } from "../../../actors/job/collect/variant_driver.ts";
 import { decodeJob, JOB_KIND, newJob } from "../../../actors/job/codec.ts";
 import type { JobMessage, JobReply } from "../../../actors/job/messages.ts";
 import type { JobSpec } from "../../../actors/job/spec.ts";
@@ -52,7 +48,6 @@ import { errorOf, Fault } from "../../../runtime/fault.ts";
 import { type ActorId, actorId, isActorId, timeOfId } from "../../../runtime/ids.ts";
 import type { Draft, Snapshot } from "../../../runtime/snapshot.ts";
 import { jobChangeOf } from "../../events/buffered_feed.ts";
-import { logInJob } from "../job_log.ts";
 import { recordOf, recordOfState } from "../record.ts";
 import type { JobRecord } from "../requests.ts";
 import { createWithinQuota, reserveChange } from "../reserve_quota.ts";
@@ -71,6 +66,7 @@ const ROUND_ITEMS_MAX = SUBMITTED_ACTORS_MAX;
 interface Request extends Item, Waiting {
   readonly spec: OpenSpec;
   readonly naming: JobNaming;
+  readonly line: ListLine;
   /** The id of its receipt, if it has an `id`. */
   readonly receipt: ActorId | undefined;
   /** It has no receipt, but a purge may have deleted that. */
@@ -83,7 +79,7 @@ export class Collector {
   readonly #lines = new KeyLines<Request>({
     plural: "items",
     whyBehind: "an earlier item of its list could not be submitted; repeat them in their order",
-    roundsOf: (hash, waiting) => new ListsOfKey(hash, waiting),
+    roundsOf: (_, waiting) => new ListsOfKey(waiting[0]!.line, waiting),
   });
 
   /** Rejects with a `Fault`, or with `Refused`. */
@@ -92,7 +88,10 @@ export class Collector {
     const answer = Promise.withResolvers<SubmitOutcome>();
     const id = idOf(naming);
     const receipt = id === undefined ? undefined : receiptId(hash, id);
-    return this.#lines.submit(hash, {
+    // In an ordered key no item may pass another, so one with other options closes the list.
+    const line = { hash, variant: keepsOrder(deps, spec) ? undefined : spec.collect.variant };
+    return this.#lines.submit(nameOfLine(line), {
+      line,
       deps,
       spec,
       naming,
@@ -174,7 +173,7 @@ class ListsOfKey implements Rounds {
   #latest: Latest | undefined;
   #busyMs = 0;
 
-  constructor(private readonly hash: string, private readonly waiting: Request[]) {}
+  constructor(private readonly line: ListLine, private readonly waiting: Request[]) {}
 
   async round(): Promise<void> {
     const { deps } = this.waiting[0]!;
@@ -195,7 +194,7 @@ class ListsOfKey implements Rounds {
   }
 
   async #readKey({ system }: SubmissionDeps): Promise<Latest> {
-    const found = await system.read(uniqueKeyId(this.hash));
+    const found = await system.read(uniqueKeyId(nameOfLine(this.line)));
     const holder = found && decodeUniqueKey(found).holder;
     const jobId = holder ? actorId(holder.jobId) : null;
     return {
@@ -229,7 +228,7 @@ class ListsOfKey implements Rounds {
     const ids = [...receiptIds, ...plainIds.filter((id) => id !== undefined)];
     const found = await deps.system.readAll(ids);
     const outcomes = new Map<Request, SubmitOutcome | Error>();
-    const lists = new Map<string, ShownList>();
+    const lists = new Map<string, JobRecord>();
     let nextPlain = receiptIds.length;
     for (const [at, item] of named.entries()) {
       const plain = plainIds[at] && found[nextPlain++];
@@ -240,7 +239,7 @@ class ListsOfKey implements Rounds {
         lists.set(receipt.jobId, list);
         outcomes.set(item, repeatedOutcome(item, receipt, list));
       } else if (item.naming.mayBeDeleted || await mayBePurged(item)) {
-        outcomes.set(item, { kind: "untraceable", id: this.hash, hasKey: true });
+        outcomes.set(item, { kind: "untraceable", id: this.line.hash, hasKey: true });
       }
     }
     if (outcomes.size === 0) return items;
@@ -276,7 +275,7 @@ class ListsOfKey implements Rounds {
       kind: "collect",
       items: items.map(({ id, payload }) => ({ id, payload })),
       options: items.map((item) => optionsOfItem(item.spec)),
-      ...(joining && { [joining.kind]: true }),
+      ...(joining?.kind === "closes" && { closes: true }),
       receipts: this.#receipts(items, { jobId, nowMs: clock.wallMs() }),
     }, { needsRoom: !deps.areAccepted });
     const isGone = asked.kind === "missing" || asked.kind === "crashed" && asked.unreadable;
@@ -289,11 +288,8 @@ class ListsOfKey implements Rounds {
     if (asked.kind !== "replied" || asked.reply.kind !== "done" || record === undefined) return;
     // The next job of the key must not get a place before this one.
     if (!mayBeOpen) await joinKeys(deps, [asked.snapshot]);
-    const { taken, isNextKnown, isNews, differences } = asked.reply.list!;
-    const { ofItems, news } = differences ?? { ofItems: [], news: [] };
-    if (news.length > 0) await logInJob(deps, jobId, warningOfList(news));
-    if (isNews && joining) await logInJob(deps, jobId, joining.warning);
-    this.#answer(taken, (at) => joinedOutcome(record, ofItems[at]));
+    const { taken, isNextKnown } = asked.reply.list!;
+    this.#answer(taken, () => ({ kind: "merged", how: "collected", record }));
     if (isNextKnown) this.#answer(1, () => ({ kind: "replayed", record }));
   }
 
@@ -304,20 +300,21 @@ class ListsOfKey implements Rounds {
     const isOrdered = keepsOrder(deps, first);
     const pageMark = isOrdered ? await readPageMark(system, keyIdOf(first)) : undefined;
     const nowMs = clock.wallMs();
-    const jobId = actorId(`${this.hash}@${deps.ids.next(nowMs)}`);
+    const jobId = listIdIn(this.line, deps.ids.next(nowMs));
     // An item that needs a place can't be in a list that takes none, or takes it later.
     const needsMore = isOrdered ? needsPlaceNow : keepsOrder;
     const end = needsPlaceNow(deps, first)
       ? -1
       : items.findIndex((item) => needsMore(deps, item.spec));
-    const { taken, isFull } = offer(first, end < 0 ? items : items.slice(0, end));
-    const { list, differences } = newList(items.slice(0, taken.length), nowMs);
+    const alike = items.slice(0, countAlike(first, items.map(({ spec }) => spec)));
+    const { taken, isFull } = offer(first, end < 0 ? alike : alike.slice(0, end));
+    const list = newList(first, { items: taken, nowMs });
     const runAtMs = isFull ? nowMs : list.runAtMs;
     const spec: JobSpec = { ...isFull ? closed(list) : list, runAtMs };
     const asked = await createWithinQuota(deps.quotas, {
       jobs: [spec],
       create: async () => {
-        const asked = await askForKey(deps, { hash: this.hash, found: latest }, {
+        const asked = await askForKey(deps, { hash: nameOfLine(this.line), found: latest }, {
           kind: "admit",
           instead: latest.jobId,
           ...(!latest.exists && { isNew: true }),
@@ -344,13 +341,12 @@ class ListsOfKey implements Rounds {
     const job = newJob(spec, asked.atMs);
     feed.publish(jobChangeOf({ id: jobId, version: 1, atMs: asked.atMs, after: job }));
     if (isOrdered) await joinKeyOf(deps, jobId);
-    const { ofItems, news } = differences;
-    if (news.length > 0) await logInJob(deps, jobId, warningOfList(news));
     const place = { id: jobId, version: 1, shard: system.shardOf(jobId) };
     const record = recordOfState({ ...job, spec: withoutItems(spec) }, place, { nowMs, queues });
     this.#answer(
       taken.length,
-      (at) => at === 0 ? { kind: "accepted", record } : joinedOutcome(record, ofItems[at - 1]),
+      (at) =>
+        at === 0 ? { kind: "accepted", record } : { kind: "merged", how: "collected", record },
     );
   }
 
@@ -379,16 +375,13 @@ class ListsOfKey implements Rounds {
   }
 }
 
-/** The open list that these items begin at `nowMs`, and how the others differ from the first. */
-function newList(items: readonly Request[], nowMs: number): ReturnType<typeof withOptionsOf> {
-  const [first, ...others] = items.map(({ spec }) => spec) as [OpenSpec, ...OpenSpec[]];
-  const empty = {
-    ...first,
-    collect: { ...first.collect, mixed: [] },
-    runAtMs: nowMs + first.collect.waitMs,
-    fingerprint: null,
-  };
-  return withOptionsOf(withAddition(empty, additionOf(items), 0), others);
+/** The open list that these items begin at `nowMs`. */
+function newList(
+  { collect: { variant: _, ...collect }, ...first }: OpenSpec,
+  { items, nowMs }: { readonly items: readonly Item[]; readonly nowMs: number },
+): OpenSpec {
+  const empty = { ...first, collect, runAtMs: nowMs + collect.waitMs, fingerprint: null };
+  return withAddition(empty, additionOf(items), 0);
 }
 
 /** (submit.OS1) The job is stored, so a failure leaves the outcome of its items unknown. */
@@ -401,12 +394,7 @@ async function joinKeyOf(deps: SubmissionDeps, jobId: ActorId): Promise<void> {
 }
 
 /** A list as a sender sees it. One that is gone is shown as this item would have made it. */
-interface ShownList {
-  readonly record: JobRecord;
-  readonly isGone: boolean;
-}
-
-async function shownList({ deps, spec }: Request, id: ActorId): Promise<ShownList> {
+async function shownList({ deps, spec }: Request, id: ActorId): Promise<JobRecord> {
   const { system, clock, queues } = deps;
   const nowMs = clock.wallMs();
   const found = await system.read(id);
@@ -415,22 +403,8 @@ async function shownList({ deps, spec }: Request, id: ActorId): Promise<ShownLis
   const job = stored === undefined || stored.purged ? newJob(alone, nowMs) : stored;
   const shown = { ...job, spec: withoutItems(job.spec) };
   const place = found ?? { id, version: 1, shard: system.shardOf(id) };
-  return { record: recordOfState(shown, place, { nowMs, queues }), isGone: job !== stored };
+  return recordOfState(shown, place, { nowMs, queues });
 }
-
-/** `differences`: the options in which the item differs from its list. */
-function joinedOutcome(
-  record: JobRecord,
-  differences: readonly string[] = [],
-): SubmitOutcome {
-  const warned = differences.length > 0 && { warning: warningOfItem(differences) };
-  return { kind: "merged", how: "collected", record, ...warned };
-}
-
-const LIST_IS_GONE = "this item is a repetition of one with the same idempotency key, so it was " +
-  "not added again. Its list no longer exists. If that list has completed and passed its " +
-  "retention, the item has run, and there is nothing to do. If it was cancelled, failed or was " +
-  "purged early, give the item another idempotency key to have it run";
 
 const MAY_RUN_TWICE = "this item was added, but may run twice: by its client's clock, its first " +
   "try was over ten minutes ago, and lists have been purged. If that try had arrived, a purge has " +
@@ -439,13 +413,13 @@ const MAY_RUN_TWICE = "this item was added, but may run twice: by its client's c
 
 function withLateWarning(outcome: SubmitOutcome): SubmitOutcome {
   if (outcome.kind !== "accepted" && outcome.kind !== "merged") return outcome;
-  return { ...outcome, warning: [MAY_RUN_TWICE, outcome.warning].filter(Boolean).join(". Also, ") };
+  return { ...outcome, warning: MAY_RUN_TWICE };
 }
 
 function repeatedOutcome(
   { spec, naming }: Request,
   receipt: Receipt,
-  { record, isGone }: ShownList,
+  record: JobRecord,
 ): SubmitOutcome {
   if (naming.kind !== "idempotent") return { kind: "replayed", record };
   const { withoutWait, rounded } = naming;
@@ -453,7 +427,7 @@ function repeatedOutcome(
     withoutWait !== undefined &&
       (receipt.withoutWait ?? receipt.fingerprint)?.startsWith(withoutWait);
   if (!isSame) return { kind: "key-reused", id: record.id };
-  return { kind: "replayed", record, ...(isGone && { warning: LIST_IS_GONE }) };
+  return { kind: "replayed", record };
 }
 
 /** A crashed actor is restarted and may get the message again, so the outcome is as unknown as after a deadline. */

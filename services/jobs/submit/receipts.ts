@@ -17,6 +17,7 @@ import {
   RECEIPT_KIND,
   receiptId,
 } from "../../../actors/job/collect/receipts_driver.ts";
+import { lineOfList, nameOfLine } from "../../../actors/job/collect/variant_driver.ts";
 import {
   UNIQUE_KEY_KIND,
   uniqueKeyId,
@@ -77,7 +78,7 @@ export class Receipts {
     await mapConcurrently(lists, (jobId) => {
       const key = system.ref<UniqueKeyMessage, unknown>(
         UNIQUE_KEY_KIND,
-        uniqueKeyId(listHashOf(jobId)!),
+        uniqueKeyId(nameOfLine(lineOfList(jobId))),
       );
       // It would look by itself only ten minutes after the list was due.
       return key.ask({ kind: "looked", jobId, over: true, isDeleted: true });

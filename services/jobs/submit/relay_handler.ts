@@ -22,9 +22,6 @@ import { sharedKeyHash } from "../../../actors/unique/names_driver.ts";
 /** A job with an id of its own needs no other, but the claim on its key must differ from earlier ones. */
 const CLAIMS = { next: (nowMs: number) => actorId(`relay-${nowMs}`) };
 
-/** How many warnings a node remembers, so that a job with many items doesn't get a line for each. */
-const LOGGED_MAX = 200;
-
 /** Which job there is, and whether it was made for this. */
 interface Relayed {
   readonly id: string;
@@ -38,9 +35,8 @@ export function relayHandler(
   deps: SubmissionDeps,
 ): (ctx: unknown, payload: unknown) => Promise<Relayed> {
   const submissions = new OrderedSubmissions();
-  const logged = new Set<string>();
   const make = async (errand: RelayTask): Promise<Relayed> => {
-    if (isItem(errand.spec)) return await collectRelayed(deps, errand, { submissions, logged });
+    if (isItem(errand.spec)) return await collectRelayed(deps, errand, submissions);
     const earlier = await readIfMade(deps, errand);
     if (earlier !== undefined) {
       // The try that made it may have ended before it took its place.
@@ -67,32 +63,12 @@ export function relayHandler(
 async function collectRelayed(
   deps: SubmissionDeps,
   { id, spec, isAhead }: RelayTask,
-  { submissions, logged }: {
-    readonly submissions: OrderedSubmissions;
-    readonly logged: Set<string>;
-  },
+  submissions: OrderedSubmissions,
 ): Promise<{ readonly id: string; readonly made: boolean }> {
   const submitAll: SubmitAll = (one, answer) => submissions.submitAll(deps, one, answer);
   const outcome = await submitOne({ submitAll }, { spec, naming: { kind: "own", id, isAhead } });
   invariant("record" in outcome, "an item with an id of its own is never refused for that id");
-  await logWarning(deps, outcome, { spec, logged });
   return { id: outcome.record.id, made: outcome.kind === "accepted" };
-}
-
-/** Writes the outcome's warning, if it has one, to the log of the submitting job. */
-async function logWarning(
-  { system, clock }: SubmissionDeps,
-  outcome: Extract<SubmitOutcome, { readonly record: unknown }>,
-  { spec, logged }: Pick<RelayTask, "spec"> & { readonly logged: Set<string> },
-): Promise<void> {
-  if (spec.submittedBy === undefined || outcome.warning === undefined) return;
-  const text = `${spec.name}: ${outcome.warning}`;
-  const key = `${spec.submittedBy} ${outcome.record.id} ${text}`;
-  if (logged.has(key)) return;
-  const lines = [`${new Date(clock.wallMs()).toISOString()} ${text}`];
-  await system.append({ id: spec.submittedBy, stream: LOG_STREAM, lines });
-  if (logged.size >= LOGGED_MAX) logged.clear();
-  logged.add(key);
 }
 
 /** (submit.RH1) */
