@@ -12,6 +12,7 @@ import { LIMITER_MUTATIONS } from "./limiter_mutations.ts";
 import type { Mutation } from "./mutation.ts";
 import { ORDER_MUTATIONS } from "./order_mutations.ts";
 import { PLACE_MUTATIONS } from "./place_mutations.ts";
+import { REPEAT_MUTATIONS } from "./repeat_mutations.ts";
 import { ROOM_MUTATIONS } from "./room_mutations.ts";
 import { SCHEDULE_MUTATIONS } from "./schedule_mutations.ts";
 import { SIGNAL_MUTATIONS } from "./signal_mutations.ts";
@@ -39,4 +40,5 @@ export const MUTATIONS: readonly Mutation[] = [
   ...STREAM_MUTATIONS,
   ...PLACE_MUTATIONS,
   ...SIGNAL_MUTATIONS,
+  ...REPEAT_MUTATIONS,
 ];

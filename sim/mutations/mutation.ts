@@ -47,6 +47,8 @@ export interface Mutation {
   readonly streams?: boolean;
   /** True: only the runs with signals for keys can reveal it. Those take no other parts than `wire` and `relay`. */
   readonly signals?: boolean;
+  /** True: only the runs of repeated submissions can reveal it. Those take the same parts. */
+  readonly repeats?: boolean;
   /** True: only the runs of places can reveal it. Those take no other part than `behaviour`. */
   readonly places?: boolean;
   /** Breaks the requests that a gateway gets, or its responses. */
