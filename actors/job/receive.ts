@@ -30,6 +30,7 @@ import type { JobState } from "./state.ts";
 import { type JobStep, refused, unchanged } from "./step.ts";
 import { emit, storeEmittedStep } from "./stream/emitting.ts";
 import type { JobTerms } from "./terms.ts";
+import { withTombstone } from "./tombstone.ts";
 import { joinFlow, mustPark, parkInsteadOfStart, release } from "./upfront.ts";
 import { childrenEnded, fill } from "./waits/children.ts";
 import { storeCursor } from "./waits/cursors.ts";
@@ -131,18 +132,20 @@ export function receive(
     case "run-now":
       return isBlockedBy(job, "waits") && job.runAtMs > context.nowMs
         ? endSleep(job, context)
-        : runNow(job, context);
+        : withTombstone(runNow(job, context), job, context);
     case "hurry":
-      return hurry(job, context, message.atMs);
+      return withTombstone(hurry(job, context, message.atMs), job, context);
     case "supersede":
       if (message.ifKey !== undefined && message.ifKey !== job.spec.uniqueKey) {
         return refused(job, "it doesn't have that unique key");
       }
-      return supersede(job, message.spec, context);
+      return withTombstone(supersede(job, message.spec, context), job, context);
     case "update":
-      return update(job, message.changes, context);
+      return withTombstone(update(job, message.changes, context), job, context);
     case "purge":
-      return message.ifPastRetention ? purgeIfPastRetention(job, context) : purge(job);
+      return message.ifPastRetention
+        ? purgeIfPastRetention(job, context)
+        : withTombstone(purge(job), job, context);
     case "forget-parent":
       return forgetParent(job, message.key, context);
     case "observe":
@@ -160,7 +163,7 @@ export function receive(
     case "parents-ended":
       return parentsEnded(job, message, context);
     case "amend":
-      return amend(job, message.amendment, context);
+      return withTombstone(amend(job, message.amendment, context), job, context);
     case "key-free":
       return keyFree(job, context);
     default:

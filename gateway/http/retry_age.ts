@@ -46,10 +46,9 @@ export function mayBeDeleted(
 
 /** The answer to a repetition that finds nothing, and may not create it. */
 export function untraceable(thing: "job" | "flow", id: string): Problem {
-  const detail = `there is no ${thing} ${id}, but its retention is so short that an earlier try ` +
-    `of this request may have created it, and it may have run and been deleted. It was not ` +
-    "created again: check whether it has run. With a retention of a few minutes, a lost answer " +
-    "does no harm";
+  const detail = `there is no ${thing} ${id}, but an earlier try of this request may have ` +
+    "created it, and it may have been purged since, or deleted after a short retention. It was " +
+    "not created again: check whether it has run";
   return new Problem("unknown-outcome", detail, { members: { repeatable: false } });
 }
 

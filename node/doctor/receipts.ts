@@ -4,6 +4,7 @@
  */
 import { queueOfReceipts, RECEIPT_BYTES } from "../../actors/job/collect/receipt_tally.ts";
 import { RECEIPT_KIND } from "../../actors/job/collect/receipts_driver.ts";
+import { TOMBSTONE_TALLY } from "../../actors/job/tombstone.ts";
 import { type Findings, mebibytes, note } from "../../runtime/finding.ts";
 import type { Store } from "../../runtime/store/port.ts";
 
@@ -11,7 +12,9 @@ import type { Store } from "../../runtime/store/port.ts";
 const WORTH_TELLING_MIN = 2_500;
 
 export async function* checkReceipts(store: Pick<Store, "tallies">): Findings {
-  const tallies = [...await store.tallies(RECEIPT_KIND)].sort(([, one], [, other]) => other - one);
+  const tallies = [...await store.tallies(RECEIPT_KIND)].filter(([tally]) =>
+    tally !== TOMBSTONE_TALLY
+  ).sort(([, one], [, other]) => other - one);
   const count = tallies.reduce((sum, [, count]) => sum + count, 0);
   if (count < WORTH_TELLING_MIN) return;
   const queue = queueOfReceipts(tallies[0]![0]);

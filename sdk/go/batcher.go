@@ -158,11 +158,15 @@ func answersOf(body []byte) []batchAnswer {
 }
 
 func batchItem(req request) []byte {
-	if req.idempotencyKey == "" {
-		return fmt.Appendf(nil, `{"job":%s}`, req.body)
+	item := fmt.Appendf(nil, `{"job":%s`, req.body)
+	if req.idempotencyKey != "" {
+		key, _ := json.Marshal(req.idempotencyKey) // a string always can be written
+		item = fmt.Appendf(item, `,"idempotencyKey":%s`, key)
 	}
-	key, _ := json.Marshal(req.idempotencyKey) // a string always can be written
-	return fmt.Appendf(nil, `{"job":%s,"idempotencyKey":%s}`, req.body, key)
+	if req.batchToken != "" {
+		item = fmt.Appendf(item, `,"token":%q`, req.batchToken)
+	}
+	return append(item, '}')
 }
 
 // answerOf turns an outcome into what POST /job would have answered.

@@ -236,7 +236,8 @@ func (c *Client) attempt(ctx context.Context, req request) (response, error) {
 	if req.first != nil {
 		return req.first.res, req.first.err
 	}
-	if req.minimal && req.batchToken == "" && c.batcher != nil {
+	wasInSerialBatch := strings.Contains(req.batchToken, ".")
+	if req.minimal && !wasInSerialBatch && c.batcher != nil {
 		return c.batcher.sendOnce(ctx, req)
 	}
 	return c.sendOnce(ctx, req, responseTimeout)

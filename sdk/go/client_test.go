@@ -137,6 +137,17 @@ func TestARepetitionSaysItsAgeAndEndsIfTheJobMayBeDeleted(t *testing.T) {
 	equal(t, strings.HasPrefix(api.requests[0].Header.Get("Retry-Age"), "0,"), true)
 }
 
+func TestAllTriesOfAUniqueJobHaveOneTokenAlsoInABatch(t *testing.T) {
+	client, api := scripted("524", `200 {"id":"j"}`, `202 {"id":"k"}`)
+	for range 2 {
+		must(testJob.Submit(t.Context(), client, nil, &SubmitOptions{Unique: &Unique{Key: "k"}}))
+	}
+	token := api.requests[0].Header.Get("Batch-Token")
+	equal(t, api.requests[1].Header.Get("Batch-Token"), token)
+	equal(t, api.requests[2].Header.Get("Batch-Token") != token, true)
+	equal(t, string(batchItem(request{body: []byte("{}"), batchToken: "T"})), `{"job":{},"token":"T"}`)
+}
+
 func TestAConflictThatIsNotAboutTheIDIsARefusal(t *testing.T) {
 	client, _ := scripted("409", `200 {"errors":[{"index":0,"status":409}]}`)
 	_, err := testJob.Submit(t.Context(), client, nil, nil)

@@ -69,16 +69,19 @@ func (c *Client) submitAfter(ctx context.Context, job JobRequest, first *firstAt
 		return Accepted{}, err
 	}
 	options := job.Options
+	hasOnlyKey := options.sharesKey() && options.ID == "" && !isSignal
 	batchToken := ""
 	if first != nil {
 		batchToken = first.token
+	} else if hasOnlyKey && options.isRepeatable() {
+		batchToken = rand.Text() // the node names the job after it
 	}
 	var accepted Accepted
 	res, err := c.send(ctx, request{
 		method: http.MethodPost, path: "/job", body: body, first: first, batchToken: batchToken,
 		idempotencyKey: key, minimal: true, repeatable: options.isRepeatable(), retryAges: []*retryAge{{}},
-		// Without an id, only its key tells that it is a repetition, and the key may be free again.
-		harmfulLate: options.sharesKey() && options.ID == "" && !isSignal,
+		// A token stops a late first try for ten minutes only, and the key may be free again.
+		harmfulLate: hasOnlyKey,
 	}, &accepted)
 	if generated != "" && isIDTaken(err) {
 		if options.IdempotencyKey == "" {

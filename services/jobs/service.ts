@@ -45,7 +45,7 @@ export type Naming =
     readonly isFirstTry?: true;
     /** For an item: its id came in a request. An item can't have an id of the user's own, so that is a client's. */
     readonly isOfClient?: true;
-    /** With `isOfClient`, for a repetition: no earlier try was before this time, ms. */
+    /** For a repetition: no earlier try was before this time, ms. An item has it only with `isOfClient`. */
     readonly triedAtMs?: number;
   };
 
@@ -63,13 +63,15 @@ export type JobNaming =
     readonly gate: DedupRule;
     readonly id?: string;
     readonly mayBeDeleted?: true;
+    /** As in `Naming`, for such an id. */
+    readonly triedAtMs?: number;
     readonly tried?: TokenTry;
   };
 
-/** A try of a batch's submission. All its tries have one token, so that they count once (submit/earlier_try.ts). */
+/** A try of a submission with a key. All its tries have one token, so that they count once (submit/earlier_try.ts). */
 export interface TokenTry {
   readonly token: string;
-  /** It is the batch's own, which can arrive after the repetitions. */
+  /** It is the first with its token, which can arrive after the repetitions. */
   readonly mayBeLate: boolean;
   /** No earlier try was before this time, ms; undefined: this is the first. */
   readonly firstTryMs: number | undefined;

@@ -2,6 +2,7 @@
  * Mutations of what recognises a client's repetition.
  * @module
  */
+import { TOMBSTONE_TALLY } from "../../actors/job/tombstone.ts";
 import { wrapStore } from "../../runtime/store/wrapped_driver.ts";
 import type { Mutation } from "./mutation.ts";
 import { withRequestText } from "./stream_mutations.ts";
@@ -16,7 +17,7 @@ export const REPEAT_MUTATIONS: readonly Mutation[] = [
       ...wrapStore(store, (_op, work) => work()),
       load: async (ids, options) =>
         (await store.load(ids, options)).map((one) =>
-          one?.index.tally === "tombstone" ? undefined : one
+          one?.index.tally === TOMBSTONE_TALLY ? undefined : one
         ),
     }),
   },

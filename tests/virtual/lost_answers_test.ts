@@ -43,7 +43,7 @@ function setup({ config = {}, pause = "2m" } = {}) {
 function isUntraceable(error: unknown): boolean {
   assert.ok(error instanceof RefusedError);
   assert.deepEqual([error.kind, error.idempotencyKey], ["unknown-outcome", undefined]);
-  assert.match(error.message, /retention is so short/);
+  assert.match(error.message, /purged since, or deleted after a short retention/);
   return true;
 }
 
@@ -243,4 +243,164 @@ Deno.test("a repeated signal warns only if another job may have had its id", asy
   }
   assert.equal(warnings.length, 1);
   assert.match(warnings[0]!, /another job had this id before, it may have got the signal too/);
+});
+
+type Setup = ReturnType<typeof setup>;
+
+/** A client on the same node whose requests are all answered. */
+function operatorOf({ time }: Setup) {
+  return createClient({
+    url: "http://localhost",
+    fetch: (...asked) => time.fetch(new Request(...asked)),
+  });
+}
+
+/** The request is carried out, then `meanwhile` happens, and the answer is lost. */
+function lostAfter(meanwhile: () => Promise<unknown>): Mishap {
+  return async (ask) => {
+    const answer = await answerLost(ask);
+    await meanwhile();
+    return answer;
+  };
+}
+
+/** Lets the node's jobs run, and purges them all. */
+async function runAndPurge(node: Setup): Promise<void> {
+  const operator = operatorOf(node);
+  await node.time.pass("1s");
+  await operator.matching({ state: "completed" }).apply("purge");
+  assert.equal((await operator.counts()).total, 0);
+}
+
+Deno.test("a job that is purged before the client's repetition runs once, however it is named and sent", async () => {
+  const node = setup({ pause: "6s" });
+  const { client, mishaps, runs, time } = node;
+  const namings = (n: string) => [{}, { unique: { key: n } }];
+  const unknown = (
+    n: string,
+  ) => [{ id: n }, { idempotencyKey: n }, { id: `${n}+`, unique: { key: n } }];
+  const lose = () => mishaps.push(lostAfter(() => runAndPurge(node)));
+  for (const naming of namings("a")) {
+    lose();
+    await client.submit("work", "alone", naming);
+  }
+  for (const naming of unknown("b")) {
+    lose();
+    await assert.rejects(client.submit("work", "named", naming), isUntraceable);
+  }
+  lose();
+  await Promise.all(namings("c").map((naming) => client.submit("work", "batch", naming)));
+  for (const options of [{}, { debounce: { key: "d", wait: 1 } }]) {
+    const first = {
+      name: "work",
+      payload: "list",
+      ...options.debounce && { unique: { key: "d" } },
+    };
+    lose();
+    const outcomes = await client.submitMany([first, {
+      name: "work",
+      payload: "list",
+      ...options,
+    }]);
+    assert.deepEqual(outcomes.map(({ kind }) => kind), ["accepted", "accepted"]);
+  }
+  lose();
+  await client.flows.submit({ jobs: [{ job: { name: "work", payload: "flow" } }] });
+  await time.pass("1m");
+  assert.equal(runs.join(), "alone,alone,named,named,named,batch,batch,list,list,list,list,flow");
+});
+
+Deno.test("a unique job that has ended before the client's repetition runs once, even if its key has gone on", async () => {
+  for (const onConflict of ["reject", "keep"] as const) {
+    for (const hasSuccessor of [false, true]) {
+      const node = setup({ pause: "6s" });
+      const unique = { key: "k", onConflict };
+      node.mishaps.push(lostAfter(async () => {
+        await node.time.pass("1s");
+        if (hasSuccessor) await operatorOf(node).submit("work", "other", { unique });
+      }));
+      const job = await node.client.submit("work", "once", { unique });
+      await node.time.pass("1m");
+      assert.deepEqual(node.runs, hasSuccessor ? ["once", "other"] : ["once"]);
+      assert.equal((await job.get()).payload, "once");
+      await node.client.submit("work", "once", { unique });
+      await node.time.pass("1s");
+      assert.equal(node.runs.filter((one) => one === "once").length, 2);
+    }
+  }
+});
+
+Deno.test("a displaced job doesn't come back with the client's repetition", async () => {
+  const node = setup({ pause: "6s" });
+  const unique = { key: "k", onConflict: "keep", ifDelayed: "replace" } as const;
+  const options = { unique, delay: "1m" };
+  node.mishaps.push(lostAfter(() => operatorOf(node).submit("work", "new", options)));
+  // Only the later jobs of a list are repeated with such a rule.
+  await node.client.submitMany([
+    { name: "work", payload: "first", unique: { key: "other" } },
+    { name: "work", payload: "old", ...options },
+  ]);
+  await node.time.pass("5m");
+  assert.deepEqual(node.runs, ["first", "new"]);
+});
+
+Deno.test("a job that a command lets go earlier than its request says runs once", async () => {
+  const commands = [
+    [{}, "amend", AT_ONCE],
+    [{ ...AT_ONCE, delay: "1d" }, "run", {}],
+  ] as const;
+  for (const [options, command, body] of commands) {
+    const node = setup({ pause: "6s" });
+    node.mishaps.push(async (ask) => {
+      const { id } = await (await ask()).json();
+      const answer = await node.time.fetch(
+        new Request(`http://localhost/job/${id}/${command}`, {
+          method: "POST",
+          headers: { "content-type": "application/json" },
+          body: JSON.stringify(body),
+        }),
+      );
+      assert.ok(answer.ok, await answer.text());
+      return new Response("", { status: 524 });
+    });
+    await node.client.submit("work", command, options);
+    await node.time.pass("25h");
+    assert.deepEqual(node.runs, [command]);
+  }
+});
+
+Deno.test("a program purges a job and submits its id again, and that job is protected too", async () => {
+  const node = setup({ pause: "0s" });
+  const { client, mishaps, runs, time } = node;
+  for (const run of [1, 2, 3]) {
+    await client.submit("work", run, { id: "own" });
+    await runAndPurge(node);
+  }
+  await time.pass("9m");
+  // The earlier jobs are from before this call, so they don't count for it.
+  mishaps.push(requestLost);
+  await client.submit("work", 4, { id: "own" });
+  await runAndPurge(node);
+  await time.pass("2m");
+  mishaps.push(lostAfter(() => runAndPurge(node)));
+  await assert.rejects(client.submit("work", 5, { id: "own" }), isUntraceable);
+  await time.pass("1m");
+  assert.deepEqual(runs, [1, 2, 3, 4, 5]);
+});
+
+Deno.test("a repetition that is older than tombstones finds its job, but creates none", async () => {
+  const { time } = setup();
+  const send = async (id: string, ageS: number) => {
+    const headers = { "content-type": "application/json", "retry-age": String(ageS) };
+    const body = JSON.stringify({ name: "work", id });
+    return (await time.fetch(
+      new Request("http://localhost/job", { method: "POST", headers, body }),
+    ))
+      .status;
+  };
+  assert.deepEqual([await send("a", 570), await send("a", 571), await send("b", 571)], [
+    202,
+    409,
+    504,
+  ]);
 });

@@ -9,6 +9,7 @@ import { isClientsId, receiptKeptMs } from "../../../actors/job/collect/receipts
 import { errorsOfItem } from "../collect_request.ts";
 import type { Clock } from "../../../runtime/clock.ts";
 import { withKeyRetention } from "../../../services/jobs/submit/deduplicated_submission.ts";
+import { isOfBatch } from "../../../services/jobs/submit/earlier_try.ts";
 import { fingerprintsOf, namingOf } from "../../../services/jobs/submit/fingerprint.ts";
 import { signalKeptMs } from "../../../services/jobs/submit/key_signaller.ts";
 import { keySignalOf, payloadErrorsBesideSignal } from "../signal_request.ts";
@@ -50,7 +51,7 @@ export interface SubmissionContext {
   readonly caller?: Submitter | undefined;
   /** Its `Retry-Age`. */
   readonly ageS?: number;
-  /** The same for all tries of a batch's submission. */
+  /** The same for all tries of a submission. */
   readonly token?: string | undefined;
   readonly isInBatch?: boolean;
 }
@@ -110,6 +111,7 @@ export class SubmissionParser {
     });
     if (!made.ok) return templateProblem(made.errors);
     const { spec } = made;
+    const triedAtMs = ageS ? nowMs - 1_000 * ageS - UNDER_WAY_MS_MAX : undefined;
     if (isItem(spec)) {
       const errors = errorsOfItem(request);
       if (errors.length > 0) return invalid(errors);
@@ -119,7 +121,7 @@ export class SubmissionParser {
         ...naming,
         isOfClient,
         ...(ageS === 0 && { isFirstTry: true }),
-        ...(ageS && { triedAtMs: nowMs - 1_000 * ageS - UNDER_WAY_MS_MAX }),
+        ...(triedAtMs !== undefined && { triedAtMs }),
       };
       const keptMs = receiptKeptMs(spec, named);
       return mayBeDeleted({ completedMs: keptMs, failedMs: keptMs }, { ageS })
@@ -146,8 +148,8 @@ export class SubmissionParser {
     const times = { ageS, dueInMs: spec.runAtMs - nowMs };
     const tried = gate === null || !token ? undefined : {
       token,
-      mayBeLate: isInBatch && !ageS,
-      firstTryMs: ageS ? nowMs - 1_000 * ageS - UNDER_WAY_MS_MAX : undefined,
+      mayBeLate: !ageS && (isInBatch || !isOfBatch(token)),
+      firstTryMs: triedAtMs,
       mayBeDeleted: mayBeDeleted(withKeyRetention(spec, gate).retention, times),
     };
     if (gate !== null && id === undefined) {
@@ -156,9 +158,9 @@ export class SubmissionParser {
     const naming = gate !== null && id !== undefined
       ? { kind: "gated", gate, id, ...(tried && { tried }) } as const
       : namingOf(id, idempotencyKey, prints);
-    return mayBeDeleted(spec.retention, times)
-      ? { spec, naming: { ...naming, mayBeDeleted: true } }
-      : { spec, naming };
+    if (triedAtMs === undefined) return { spec, naming };
+    const isShortLived = mayBeDeleted(spec.retention, times);
+    return { spec, naming: { ...naming, triedAtMs, ...(isShortLived && { mayBeDeleted: true }) } };
   }
 }
 

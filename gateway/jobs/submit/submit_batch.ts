@@ -52,6 +52,9 @@ const batchOf = <Job extends z.ZodType>(job: Job) =>
     submissions: z.array(z.strictObject({
       job,
       idempotencyKey: z.string().optional().meta({ description: "As the header of `POST /job`." }),
+      token: batchName.meta({
+        description: "As the header `Batch-Token` of `POST /job`; replaces that of the batch.",
+      }),
       traceparent: z.string().optional().meta({
         description: "As the header of `POST /job`; defaults to that of this request.",
       }),
@@ -270,14 +273,14 @@ class Batch {
     });
   }
 
-  #parseNext({ job, idempotencyKey: key, traceparent }: Item): Submission | Problem {
+  #parseNext({ job, idempotencyKey: key, token, traceparent }: Item): Submission | Problem {
     const idempotencyKey = checkIdempotencyKey(key ?? null);
     if (idempotencyKey instanceof Problem) return idempotencyKey;
     const traceId = traceIdOf(traceparent ?? null);
     try {
       const submission = this.deps.submissions.parse(job, {
         idempotencyKey,
-        token: this.asked.token && `${this.asked.token}.${this.#outcomes.length}`,
+        token: token ?? (this.asked.token && `${this.asked.token}.${this.#outcomes.length}`),
         isInBatch: true,
         ageS: this.asked.ageOf(this.#outcomes.length),
         traceId: traceId ?? this.asked.traceId,

@@ -37,8 +37,9 @@ import { jobText } from "../job_view.ts";
 
 const BATCH_TOKEN: RequestHeader<string | null> = {
   description:
-    "When you repeat a job with a key of POST /jobs/batch: the batch's `token`, a dot, and " +
-    "the job's index. With `Retry-Age`, it finds what the batch has done with the job, even if that has ended",
+    "For a unique, debounced or throttled job: random text without a dot, the same in all tries. " +
+    "If the first try was in a batch with a `token`: that token, a dot, and the job's index. " +
+    "With `Retry-Age`, it finds what an earlier try has done with the job, even if that has ended",
   read(headers) {
     const token = headers.get("batch-token");
     return (token?.length ?? 0) <= 2 * BATCH_NAME_CHARS_MAX

@@ -7,6 +7,7 @@ from typing import Any
 import pytest
 
 import orrery
+from orrery._client.batch_format import batch_item
 from orrery._client.calls import Call, Calls, End, Request
 from orrery._protocol.http import Response
 
@@ -109,6 +110,15 @@ def test_a_repetition_says_its_age_and_ends_if_the_job_may_be_deleted(
     error, requests, _ = play(Calls(6).submit({"name": "a"}), answer(503), failure, final)
     assert (error.doubtful, error.idempotency_key) == (True, None)
     assert ["retry-age" in request.headers for request in requests] == [False, False, True]
+
+
+def test_all_tries_of_a_unique_job_have_one_token_also_in_a_batch() -> None:
+    job = {"name": "a", "unique": {"key": "k"}}
+    _, requests, _ = play(Calls(6).submit(job), LOST, answer(200, {"id": "j"}))
+    _, (other,), _ = play(Calls(6).submit(job), answer(202, {"id": "k"}))
+    first, second = (request.headers["batch-token"] for request in requests)
+    assert first == second != other.headers["batch-token"]
+    assert json.loads(batch_item(b"{}", requests[1].headers))["token"] == first
 
 
 def test_only_the_jobs_in_doubt_have_an_age() -> None:

@@ -6240,7 +6240,7 @@ export interface operations {
             readonly header?: {
                 /** @description a unique name for this request, for `after` of a following POST /jobs/batch */
                 readonly "Batch-Name"?: string;
-                /** @description When you repeat a job with a key of POST /jobs/batch: the batch's `token`, a dot, and the job's index. With `Retry-Age`, it finds what the batch has done with the job, even if that has ended */
+                /** @description For a unique, debounced or throttled job: random text without a dot, the same in all tries. If the first try was in a batch with a `token`: that token, a dot, and the job's index. With `Retry-Age`, it finds what an earlier try has done with the job, even if that has ended */
                 readonly "Batch-Token"?: string;
                 /** @description 1 to 255 visible characters; can't be combined with a custom id */
                 readonly "Idempotency-Key"?: string;
@@ -6417,6 +6417,8 @@ export interface operations {
                         readonly job: components["schemas"]["JobRequest"];
                         /** @description As the header of `POST /job`. */
                         readonly idempotencyKey?: string;
+                        /** @description As the header `Batch-Token` of `POST /job`; replaces that of the batch. */
+                        readonly token?: string;
                         /** @description As the header of `POST /job`; defaults to that of this request. */
                         readonly traceparent?: string;
                     }[];

@@ -295,14 +295,25 @@ function named(request: SubmitRequest, name: string | undefined): SubmitRequest 
 }
 
 function itemOf({ text, headers, trace }: SubmitRequest): string {
-  return batchItem(text, headers?.["idempotency-key"], trace.traceparent());
+  return batchItem(
+    text,
+    headers?.["idempotency-key"],
+    trace.traceparent(),
+    headers?.["batch-token"],
+  );
 }
 
 /** One submission of a batch, as JSON. */
-export function batchItem(text: string, key?: string, traceparent?: string): string {
+export function batchItem(
+  text: string,
+  key?: string,
+  traceparent?: string,
+  token?: string,
+): string {
   let item = `{"job":${text}`;
   if (key !== undefined) item += `,"idempotencyKey":${JSON.stringify(String(key).trim())}`;
   if (traceparent !== undefined) item += `,"traceparent":${JSON.stringify(traceparent)}`;
+  if (token !== undefined) item += `,"token":"${token}"`;
   return `${item}}`;
 }
 

@@ -4,7 +4,8 @@
  * Intuition: a job whose id the client chose can't be made twice, and costs the store no more than any other. So a job
  * that has no id, Idempotency-Key or shared key gets an id here. If a retry finds that id taken, the job is there. For
  * an item, that id only lets the node recognise a repetition, and the answer has the id of its list. A signal gets an
- * Idempotency-Key instead, because its repetition may meet another job of its unique key.
+ * Idempotency-Key instead, because its repetition may meet another job of its unique key. Any other unique job gets a
+ * token, after which the node names it.
  *
  * Not here: gathering calls (batcher.ts), what is retried when (requester.ts).
  * @module
@@ -22,7 +23,7 @@ import { isIdTaken, RefusedError, unknownOutcome, UnreachableError } from "./fai
 import type { Submission } from "./job_handle.ts";
 import { isJobId, newJobId } from "./job_ids.ts";
 import { writeJob, writeJson } from "./json_text.ts";
-import { keyForSignal } from "./random_key.ts";
+import { keyForSignal, newKey } from "./random_key.ts";
 import { checkHeaders, type Requester } from "./requester.ts";
 import type { FirstAttempt } from "./serial_batches.ts";
 import type { Job, SubmitOptions } from "./shapes.ts";
@@ -90,14 +91,17 @@ export class Submitter {
     if (key !== undefined) checkHeaders(headers);
     const id = generated ?? how.id;
     const { text, bigint } = writeJob({ name, payload, ...withWholeDelay(how), id, signal: sent });
+    const repeatable = isSignal || isSafeToRepeat(how);
+    const hasOnlyKey = id === undefined && sharesKey(how) && !isSignal;
+    const token = first?.token ?? (hasOnlyKey && repeatable ? newKey() : undefined);
     const request: SubmitRequest = {
       method: "POST",
       path: "/job",
       text,
-      headers: first ? { ...headers, "batch-token": first.token } : headers,
-      repeatable: isSignal || isSafeToRepeat(how),
-      // Without an id, only its key tells that it is a repetition, and the key may be free again.
-      isHarmfulLate: id === undefined && sharesKey(how) && !isSignal,
+      headers: token === undefined ? headers : { ...headers, "batch-token": token },
+      repeatable,
+      // A token stops a late first try for ten minutes only, and the key may be free again.
+      isHarmfulLate: hasOnlyKey,
       retryAges: [new RetryAge()],
       signal,
       trace: activeTraceContext(),

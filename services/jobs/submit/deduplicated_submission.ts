@@ -81,7 +81,7 @@ export async function submitDeduplicated(
     onBehalfOf,
     own,
     tried,
-    mark: tried?.mayBeLate && mayMerge(gate) ? () => lostMarkOf(tried) : undefined,
+    mark: tried?.mayBeLate ? () => lostMarkOf(tried) : undefined,
   };
   const { system } = deps;
   const others = underWay.get(system) ?? 0;
@@ -141,8 +141,6 @@ async function trySubmit(
 ): Promise<SubmitAttempt> {
   const { gate, spec, hash, onBehalfOf, own, tried } = gated;
   const job = found.job === null ? null : decodeJob(found.job);
-  const known = tried && await outcomeOfOtherTry(deps, gated, { tried, found, state: job });
-  if (known) return known;
   const nowMs = deps.clock.wallMs();
   const decided: DedupDecision = job !== null && isOvertaken(spec, job.spec)
     ? { kind: "keep" }
@@ -157,6 +155,9 @@ async function trySubmit(
       `would run. Put the handler's name into the key, or add ${gate.mode}.shared: true`;
     return { kind: "key-held", id: found.job!.id, why, unshared: gate.mode }; // (submit.U9)
   }
+  const admits = verdict.kind === "admit";
+  const known = tried && await outcomeOfOtherTry(deps, gated, { tried, found, state: job, admits });
+  if (known) return known;
   switch (verdict.kind) {
     case "admit": {
       const outcome = await createWithinQuota(deps.quotas, {

@@ -12,6 +12,7 @@
 import { sha256 } from "../../../runtime/builtin_module_driver.ts";
 import { draftOfDeadline } from "../../../actors/deadline/behaviour.ts";
 import { draftOfState, newJob } from "../../../actors/job/codec.ts";
+import { isClientsId } from "../../../actors/job/collect/receipts_driver.ts";
 import { isOwn, ownJob } from "../../../actors/job/ownership.ts";
 import type { JobSpec } from "../../../actors/job/spec.ts";
 import type { JobState } from "../../../actors/job/state.ts";
@@ -31,6 +32,7 @@ import { withOwnId } from "./unique_ids.ts";
 import { KeyReader } from "./key_reader.ts";
 import { signalKey } from "./key_signaller.ts";
 import { submitDeduplicated } from "./deduplicated_submission.ts";
+import { findEarlierJob } from "./earlier_job.ts";
 import { freeId } from "./free_id.ts";
 import type { OwnId } from "./named_admission.ts";
 import { whyReserved } from "./job_ids.ts";
@@ -91,6 +93,7 @@ export class UnorderedSubmissions {
   #admit(submission: Submission): Insert | Promise<SubmitOutcome> {
     const { deps } = this;
     const { spec, naming } = submission;
+    if (naming.triedAtMs !== undefined) return this.#admitRepetition(submission);
     // Only its key tells whether a deduplicated submission adds a job, so it asks for room itself.
     if (naming.kind === "gated") return this.#submitGated(spec, naming);
     const named = submission as Named;
@@ -104,6 +107,19 @@ export class UnorderedSubmissions {
         return id !== undefined && isActorId(id) && await deps.system.read(id) !== undefined;
       },
     });
+  }
+
+  /** It creates its job only if no earlier try can have done so (submit.U2). */
+  async #admitRepetition(submission: Submission): Promise<SubmitOutcome> {
+    const { triedAtMs, ...naming } = submission.naming;
+    const id = naming.kind === "gated" ? naming.id : namedId(naming);
+    const earlier = id !== undefined && isActorId(id)
+      ? await findEarlierJob(this.deps, id, triedAtMs!)
+      : "none";
+    // Any other id may have been purged in order to be submitted again, by a request that never arrived.
+    if (earlier === "gone" && isClientsId(id!)) return { kind: "taken", id: id! };
+    const known = earlier === "none" ? naming : { ...naming, mayBeDeleted: true } as const;
+    return await this.#insertAlone(this.#admit({ ...submission, naming: known }));
   }
 
   #submitGated(

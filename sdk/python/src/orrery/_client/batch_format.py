@@ -26,6 +26,8 @@ def batch_item(body: bytes, headers: Mapping[str, str]) -> bytes:
     more = b"" if key is None else b',"idempotencyKey":' + json.dumps(key.strip()).encode()
     if parent := headers.get("traceparent"):
         more += b',"traceparent":' + json.dumps(parent).encode()
+    if token := headers.get("batch-token"):
+        more += b',"token":' + json.dumps(token).encode()
     return b'{"job":%b%b}' % (body, more)
 
 

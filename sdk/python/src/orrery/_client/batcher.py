@@ -64,7 +64,7 @@ class Batcher:
         return (
             (request.method, request.path) == ("POST", "/job")
             and request.headers.get("prefer") == "return=minimal"
-            and "batch-token" not in request.headers
+            and "." not in request.headers.get("batch-token", "")  # It was in a serial batch.
             and len(request.body or b"") <= CALL_BYTES_MAX
             and time.monotonic() >= self._alone_until
         )

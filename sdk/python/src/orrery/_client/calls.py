@@ -304,15 +304,17 @@ class Calls:
         headers = {"prefer": "return=minimal", **trace_header(request)}
         if key is not None:
             headers["idempotency-key"] = check_header(key, "the idempotency key")
-        if first is not None:
-            headers["batch-token"] = first.token
         # With these options, a repetition would count as another submission.
         replaces = request.get("unique", {}).get("onConflict") in ("replace", "queue-one")
         repeatable = not (replaces or "debounce" in request or "throttle" in request)
         body = to_bytes(request, "the payload")
         plain = (lambda: untraced(request)) if "traceContext" in request else None
-        # Without an id, only its key tells that it is a repetition, and the key may be free again.
+        # A token stops a late first try for ten minutes only, and the key may be free again.
         is_harmful_late = "unique" in request and "id" not in request and "signal" not in request
+        if first is not None:
+            headers["batch-token"] = first.token
+        elif is_harmful_late and repeatable:
+            headers["batch-token"] = secrets.token_hex(16)  # The node names the job after it.
         try:
             response, _ = yield from self._send(
                 "POST",
