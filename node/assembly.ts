@@ -26,7 +26,6 @@ import { ClusterFeed } from "../services/events/cluster_feed_driver.ts";
 import type { QueueSettingsCache } from "../services/jobs/queue_settings_cache.ts";
 import { KeyCache } from "../services/keys/key_cache.ts";
 import type { TimedPauses } from "../services/pauses/timed_pauses_driver.ts";
-import { unreadSignalWarnings } from "../services/jobs/unread_signal_warnings.ts";
 import { cooldownWarnings } from "../services/pauses/cooldown_warnings.ts";
 import { OPEN_GATE, type VersionGate } from "../services/versions/version_gate.ts";
 import { type ActorsOptions, hostActors, type NodeActors } from "./actors.ts";
@@ -123,7 +122,6 @@ export function assemble(options: AssemblyOptions): Assembly {
   if (metrics) events.subscribe(metrics.jobs);
   events.subscribe(feeding(feed));
   events.subscribe(cooldownWarnings(host.log));
-  events.subscribe(unreadSignalWarnings(host.log));
   const beginTrace = traces?.beginTrace;
   const { alerts, webhooks } = notificationsOf(config, { host, cluster, beginTrace, queues });
   if (traces) events.subscribe(traces.jobs);

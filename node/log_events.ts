@@ -79,9 +79,6 @@ export const LOG_EVENTS: Readonly<Record<string, Readonly<Record<string, string>
       "jobs](../workers.md#handlers).",
   },
   "Jobs, queues and schedules": {
-    "job.signals-unread":
-      "A job has ended with [signals for its key](unique-jobs.md#signal-the-job-of-a-key) that " +
-      "no other job gets.",
     "job.cooldown-renewed": "A job [keeps renewing a cooldown](retries.md#limiting-postponements).",
     "job.limit-passed":
       "A job goes on [past its `maxPostponements`](retries.md#limiting-postponements), because " +

@@ -199,7 +199,13 @@ type JobOrder =
     readonly since: number;
   }
   /** This successor has its unread signals, or, if it `isLost`, will never exist. */
-  | { readonly kind: "passed-on"; readonly successor: ActorId; readonly isLost?: true }
+  | {
+    readonly kind: "passed-on";
+    readonly successor: ActorId;
+    /** As in `KeySignals`, if the job has kept them. */
+    readonly keptAs?: ActorId;
+    readonly isLost?: true;
+  }
   /** A user drops the unread signals of this name: all, or those with this key, or of at least this age. */
   | {
     readonly kind: "drop-signals";

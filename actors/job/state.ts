@@ -95,7 +95,9 @@ export interface KeySignals {
   /** The job that has left it signals, and the one that gets those which it has left itself. */
   readonly predecessor?: ActorId;
   readonly successor?: ActorId;
-  /** It has completed while it was being cancelled, and so has no successor. */
+  /** It has ended, and keeps its unread ones for the key's next job. This is the name of that hand-over. */
+  readonly keptAs?: ActorId;
+  /** A person has cancelled it while it was stopping for its deadline, so its signals stay with it. */
   readonly wasStopped?: true;
 }
 

@@ -16,7 +16,7 @@
  * submissions that a debounce or a throttle takes together, the last one's spec is what runs. unique.Q3. A throttle
  * has at most one job that has not started, and it is due `every` after the start of the one before, or later.
  * unique.Q9. A job that takes signals by its key holds that key until it has ended and passed them on. Nothing replaces,
- * displaces or follows it meanwhile.
+ * displaces or follows it meanwhile. If it keeps them instead, the key goes only to a job that gets them.
  * Not here: simultaneous submissions (behaviour.ts), reads and writes
  * (services/jobs/submit/deduplicated_submission.ts).
  * @module

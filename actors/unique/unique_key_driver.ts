@@ -12,7 +12,7 @@ import { type ActorId, actorId } from "../../runtime/ids.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
 import { decodeJob, isOver } from "../job/codec.ts";
 import type { JobMessage, JobReply } from "../job/messages.ts";
-import { isPassingOn } from "../job/waits/key_signal_state.ts";
+import { owesSignals } from "../job/waits/key_signal_state.ts";
 import { isUndoing } from "../job/waits/state.ts";
 import type { UniqueKeyEffect, UniqueKeyMessage } from "./behaviour.ts";
 import { firstStartMs } from "./dedup_rule.ts";
@@ -52,7 +52,7 @@ export function performUniqueKeys(
         return void readOwn(job, hash).then((found) => {
           const state = found && decodeJob(found);
           const startedAtMs = state && firstStartMs(state);
-          const over = isOver(found) && !(state && isPassingOn(state)); // (unique.Q9)
+          const over = isOver(found) && !(state && owesSignals(state)); // (unique.Q9)
           const started = typeof startedAtMs === "number" && { startedAtMs };
           const deleted = found === undefined && { isDeleted: true };
           const undoing = state && isUndoing(state) && { isUndoing: true };

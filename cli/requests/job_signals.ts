@@ -7,13 +7,10 @@ import type { Answer } from "../command.ts";
 
 /** The lines of a job's card. Those that are null aren't shown. */
 export function signalFields(job: Answer): Record<string, string | null> {
-  const { id, state, finishedAt, signals } = job as unknown as Job;
+  const { id, finishedAt, signals } = job as unknown as Job;
   if (signals === undefined) return {};
   const { unread, interrupted, predecessor, successor } = signals;
-  const why = state === "completed" ? "and its log says why" : "because it didn't complete";
-  const fate = finishedAt === null
-    ? ""
-    : `, which no other job gets, ${why}; orrery timeline ${id} lists them`;
+  const fate = finishedAt === null ? "" : `; orrery logs ${id} says who gets them`;
   return {
     unreadSignals: unread === 0 ? null : `${unread}${fate}`,
     interruptedSignal: interrupted && `${interrupted}, which it may still have been handling`,

@@ -5,12 +5,12 @@ import { planCommand } from "../commands.ts";
 
 const plan = (...words: string[]) => planCommand(words, "http://node", () => "1");
 
-Deno.test("orrery get shows a job's successor, and what one without a successor has left unread", async () => {
+Deno.test("orrery get shows a job's successor, its unread signals, and the one that it was handling", async () => {
   const cart = defineJob({
     name: "cart",
     retry: { attempts: 1 },
     async run(ctx) {
-      if (await ctx.waitFor("add") === "bad") throw new Error("no such product");
+      if (await ctx.waitFor("add", { timeout: "1s" }) === "bad") throw new Error("no such product");
     },
   });
   const node = createTestNode({ handlers: [cart] });
@@ -21,7 +21,8 @@ Deno.test("orrery get shows a job's successor, and what one without a successor 
     });
   await node.client.queues.put("default", { paused: true });
   const { id } = await send("good");
-  for (const body of ["bad", "later"]) await send(body);
+  await send("bad");
+  await node.client.submit(cart, null, { unique: { key: "k" }, signal: { name: "stray" } });
   await node.client.queues.put("default", { paused: false });
   await node.pass("1m");
   const card = async (id: string) => {
@@ -31,7 +32,8 @@ Deno.test("orrery get shows a job's successor, and what one without a successor 
   };
   const [, successor] = /^successor +(\S+)$/m.exec(await card(id))!;
   const last = await card(successor!);
-  assert.match(last, /^unreadSignals +1, which no other job gets, because it didn't complete/m);
+  const [, keeper] = /^successor +(\S+)$/m.exec(last)!;
+  assert.match(await card(keeper!), /^unreadSignals +1; orrery logs \S+ says who gets them/m);
   assert.match(last, /^interruptedSignal +add, /m);
   assert.equal(/^predecessor +(\S+)$/m.exec(last)?.[1], id);
 });

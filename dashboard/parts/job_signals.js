@@ -11,27 +11,16 @@ import { el, link } from "./dom.js";
  * What a finished job has left undone, or which job goes on with it; null if there is nothing to say.
  * @param {api.Job} job
  */
-export function signalsNote({ signals, state, finishedAt }) {
+export function signalsNote({ signals, finishedAt }) {
   if (signals === undefined || finishedAt === null) return null;
   const { unread, interrupted, successor } = signals;
-  if (successor !== null) {
-    const next = link(`/jobs/${part(successor)}`, "Open its successor");
-    return el(
-      "p",
-      { class: "note" },
-      "A new job has got the signals that this one left unread. ",
-      next,
-    );
-  }
-  if (unread === 0 && interrupted === null) return null;
+  if (unread === 0 && interrupted === null && successor === null) return null;
   const count = unread === 1 ? "1 signal" : `${unread} signals`;
-  const why = state === "completed"
-    ? "It has no successor, and its log says why."
-    : "A job that fails or is cancelled has no successor.";
   const sentences = [
-    unread > 0 && `This job has left ${count} unread, which no other job gets.`,
-    interrupted !== null && `It may still have been handling the signal “${interrupted}”.`,
-    why,
+    interrupted !== null && `This job may still have been handling the signal “${interrupted}”.`,
+    unread > 0 && `This job has left ${count} unread. Its log says which job gets them.`,
+    successor !== null && "A new job has got the signals that this one left unread. ",
   ];
-  return el("p", { class: "note" }, sentences.filter(Boolean).join(" "));
+  const next = successor === null ? [] : [link(`/jobs/${part(successor)}`, "Open its successor")];
+  return el("p", { class: "note" }, sentences.filter(Boolean).join(" "), ...next);
 }

@@ -246,7 +246,11 @@ export const jobResponseSchema = z.strictObject({
     description: "Only for a job of collected items. The answer to an item has a null payload.",
   }),
   signals: z.strictObject({
-    unread: z.int().meta({ description: "How many are in its mailbox, and go to no successor." }),
+    unread: z.int().meta({
+      description:
+        "How many are in its mailbox. Once it has ended, they wait for the key's next submission, " +
+        "unless a person has cancelled it.",
+    }),
     interrupted: z.string().nullable().meta({
       description: "The name of the one that it had just taken when it failed or was cancelled.",
     }),

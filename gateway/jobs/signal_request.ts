@@ -19,7 +19,7 @@ export const signalOption = z.strictObject({
 }).optional().meta({
   description:
     "With `unique.key`: sends this signal to the key's job, which is created if there is none. If " +
-    "that job completes without reading it, a new job gets it.",
+    "that job ends without reading it, a new job gets it, unless a person has cancelled it.",
 });
 
 /** Options of `unique` that give a key to another job while the first one may still have signals. */

@@ -15,7 +15,7 @@ type Signal struct {
 
 // KeySignals says what has become of the signals that a job has got by its unique key.
 type KeySignals struct {
-	Unread      int    `json:"unread"`      // those in its mailbox; after its end, no other job gets them
+	Unread      int    `json:"unread"`      // those in its mailbox; after its end, they wait for the key's next submission, unless a person has cancelled it
 	Interrupted string `json:"interrupted"` // the name of the one that it may have been handling when it failed or was cancelled
 	Successor   string `json:"successor"`   // the id of the job that has got those that it left unread
 	Predecessor string `json:"predecessor"` // the id of the job whose unread signals it has got

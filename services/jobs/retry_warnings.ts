@@ -1,5 +1,5 @@
 /**
- * RetryWarnings: says when a retry can't help, because a fan-out or a flow keeps an old outcome, or when it loses or reorders signals. It only reads, so a dry run
+ * RetryWarnings: says when a retry can't help, because a fan-out or a flow keeps an old outcome, or when it reorders signals. It only reads, so a dry run
  * and the real one agree. The warnings have no ids, so that those of many jobs come to a few.
  * @module
  */
@@ -7,7 +7,7 @@ import { withoutKey } from "../../actors/job/attempt/keys.ts";
 import { ownJob } from "../../actors/job/ownership.ts";
 import type { JobState } from "../../actors/job/state.ts";
 import { fanOutOfItem, itemIndexOf } from "../../actors/job/submitting/child_ids.ts";
-import { leftByKey, unreadByKey } from "../../actors/job/waits/key_signal_state.ts";
+import { owesSignals, unreadByKey } from "../../actors/job/waits/key_signal_state.ts";
 import { type ActorId, actorId } from "../../runtime/ids.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { readParentResults } from "./in_flow/parent_results.ts";
@@ -41,7 +41,6 @@ export class RetryWarnings {
       ...await this.#asParent(id, job),
       ...await this.#asItem(id, job),
       ...await this.#asReceiver(id, job),
-      ...this.#asInterrupted(job),
       ...warnings,
       ...await stalePlanWarnings(this.system, { id, job, followsParent }, this.terms),
     ];
@@ -63,20 +62,12 @@ export class RetryWarnings {
   }
 
   async #asReceiver(id: ActorId, job: JobState): Promise<string[]> {
-    if (job.finishedAtMs === null || unreadByKey(job).length === 0) return [];
+    if (job.finishedAtMs === null || unreadByKey(job).length === 0 || owesSignals(job)) return [];
     const hash = uniqueHashOf(id, job.spec)!;
     const { holder } = await storedKey(this.system, { hash, onBehalfOf: {} });
     return holder?.jobId === id ? [] : [
       "this job has unread signals for its unique key, and another job may have received later " +
       "ones since, so they come out of order. If they are outdated, drop them with orrery drop-signals",
-    ];
-  }
-
-  #asInterrupted(job: JobState): string[] {
-    const { interrupted } = leftByKey(job);
-    return !this.terms.fromStart || interrupted === undefined ? [] : [
-      `this job may not have handled the signal "${interrupted}" that it took last, and a retry ` +
-      "with fromStart doesn't give it that signal again. If it is still needed, send it again",
     ];
   }
 

@@ -7,7 +7,11 @@ import { refusalOfRetry } from "../../actors/job/commands/retry.ts";
 import type { OnBehalfOf } from "../../actors/job/messages.ts";
 import { isOwn, ownJob } from "../../actors/job/ownership.ts";
 import type { JobState } from "../../actors/job/state.ts";
-import { isPassingOn } from "../../actors/job/waits/key_signal_state.ts";
+import {
+  isPassingOn,
+  KEEPS_SIGNALS,
+  keepsSignals,
+} from "../../actors/job/waits/key_signal_state.ts";
 import {
   draftOfUniqueKey,
   UNIQUE_KEY_KIND,
@@ -16,6 +20,7 @@ import {
   type UniqueKeyReply,
 } from "../../actors/unique/behaviour.ts";
 import { holds } from "../../actors/unique/dedup_rule.ts";
+import { passOnSignals } from "../../actors/unique/successor_driver.ts";
 import { delay } from "../../runtime/async.ts";
 import { actorId, isActorId } from "../../runtime/ids.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
@@ -89,6 +94,9 @@ async function tryRetake(
   if (uniqueHashOf(id, job.spec) !== hash) return cleared;
   const why = whyTaken(key, { id, onBehalfOf, nowMs: deps.clock.wallMs() });
   if (why !== null) return { kind: "refused", state: job.state, why, ...TAKEN };
+  if (keepsSignals(job) && key.holder?.jobId !== id) { // (waits.KS2)
+    return void await passOnSignals(deps.system, snapshot.id, deps.clock.wallMs());
+  }
   return await readmit(deps, snapshot, { hash, key }) ? cleared : undefined;
 }
 
@@ -110,6 +118,7 @@ function whyTaken(
   if (isPassingOn(job)) {
     return `its unique key is going to a new job with the unread signals of ${who}`;
   }
+  if (keepsSignals(job)) return `${who} ${KEEPS_SIGNALS}`;
   return holds({ holder, job }, nowMs)
     ? `its unique key is held by ${who}, which has completed: wait for the end of its window`
     : null;

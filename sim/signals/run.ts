@@ -99,7 +99,7 @@ class World extends WholeWorld {
       for (const key of this.plan.keys) {
         if (!observer.owed.some((body) => body.startsWith(key.key))) continue;
         const last = { ...key, atMs: 0, program: readerOf(signal) };
-        void this.#sendAll(last, { signal, sendings }, `${key.key}.last ${round}`);
+        void this.#sendAll(last, { signal, sendings }, `${key.key}.last-${round}`);
       }
       if (this.#sending > 0) await this.#comeToRest(time.nowMs, REQUEST_MS);
     }

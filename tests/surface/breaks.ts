@@ -45,7 +45,7 @@ const INTENDED: Readonly<Record<string, readonly RegExp[]>> = {
   ],
   names: [
     /^log › (config\.deferred|declaration\.(deadline-ignored|key-not-required)): is gone$/,
-    /^log › (job\.key-(blocked|unordered)|job\.signals-unread › worker|worker\.defaults): is gone$/,
+    /^log › (job\.key-(blocked|unordered)|job\.signals-unread|worker\.defaults): is gone$/,
   ],
   go: [/^RetryOptions › SubmitChanged: is gone$/],
   python: [

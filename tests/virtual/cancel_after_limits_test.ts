@@ -81,12 +81,12 @@ Deno.test("signals for a key don't move its job's cancelAfter, and a successor c
   const first = await send("deaf");
   await pass(5_000);
   assert.equal((await send("deaf")).id, first.id);
-  assert.equal((await cancelsAt(first.id, endOf(first))).signals?.unread, 2);
-  assert.equal((await all("name=deaf")).length, 1);
+  await cancelsAt(first.id, endOf(first));
 
   for (let n = 0; n < 3; n++) await send("once");
   await pass(3 * SPAN_MS);
   assert.deepEqual((await all("name=once")).map(({ state }) => state), Array(3).fill("completed"));
+  assert.deepEqual((await all("name=deaf")).map(({ signals }) => signals?.unread).sort(), [0, 2]);
 });
 
 Deno.test("a job that its deadline is stopping stays the deadline's when its parent cancels it too", async () => {

@@ -7,7 +7,6 @@ import { type Json, request, signalShop, takeAll } from "../support/signal_shop.
 
 const RUNS = {
   cart: takeAll,
-  deaf: (ctx: HandlerContext) => ctx.sleep("10s"),
   /** It ends ten seconds after its first signal, and fails if that is "bad". */
   async single(ctx: HandlerContext) {
     const body = await ctx.waitFor("add");
@@ -50,69 +49,22 @@ function shop() {
   const node = signalShop(RUNS);
   return {
     ...node,
-    send: (body: string, name = "single", key = body) =>
-      node.add(body, { name }, { "idempotency-key": key }),
+    send: (body: string) => node.add(body, { name: "single" }, { "idempotency-key": body }),
   };
 }
 
-Deno.test("a repetition says that it is one", async () => {
-  const { send, ask, pass } = shop();
-  assert.equal((await send("tea")).warnings, undefined);
-  const submissions = [{ job: request("tea", { name: "single" }), idempotencyKey: "tea" }];
-  for (const span of ["1s", "1m"]) {
-    await pass(span);
-    assert.match((await send("tea")).warnings.join(), /not sent again.*give it its own key$/);
-    assert.match((await ask("POST /jobs/batch", { submissions })).text, /give it its own key/);
-  }
-});
-
-Deno.test("a repetition says that a failed job has left its signal, also if that is a successor", async () => {
-  const { send, ask, job, pass, count } = shop();
-  const { id } = await send("tea");
-  for (const body of ["bad", "jam"]) await send(body);
-  await pass("1m");
-  const { successor } = (await job(id)).signals;
-  const told = async (body: string) => (await send(body)).warnings.join();
-  assert.ok((await told("jam")).includes(`${successor} has failed with such a signal unread`));
-  assert.match(await told("bad"), /has failed while it may still have been handling/);
-  assert.equal(await count(), 2);
-  await ask(`POST /job/${successor}/retry`, { fromStart: true });
-  await pass("1m");
-  assert.match(await told("jam"), /give it its own key/);
-});
-
-Deno.test("so it does of a job that was cancelled, or has completed without reading any", async () => {
-  const { send, ask, pass } = shop();
-  await ask(`DELETE /job/${(await send("tea", "deaf")).id}`);
-  await pass("1s");
-  await send("jam", "deaf");
-  await pass("1m");
-  assert.match((await send("tea", "deaf")).warnings.join(), /was cancelled with such a signal/);
-  assert.match((await send("jam", "deaf")).warnings.join(), /has completed with.*with fromStart/);
-});
-
-Deno.test("a repetition says so if the job that got its signal is gone", async () => {
-  const { send, ask, pass, count } = shop();
-  const { id } = await send("tea", "deaf");
-  await ask(`DELETE /job/${id}`);
-  await pass("1s");
-  await ask("POST /jobs/purge", { ids: [id] });
-  assert.match((await send("tea", "deaf")).warnings.join(), /no longer exists, so it isn't known/);
-  assert.equal(await count(), 0);
-});
-
-Deno.test("a repetition isn't delivered after any number of successors", async () => {
+Deno.test("a repetition adds nothing, whichever job has its signal by now", async () => {
   const { send, pass, count } = shop();
-  const bodies = [...Array(25).keys()].map(String);
-  for (const body of [...bodies, "bad", "jam"]) await send(body);
-  await pass("5m");
-  assert.equal(await count(), bodies.length + 1);
-  for (const body of ["0", "jam"]) {
-    const { code, warnings } = await send(body);
-    assert.equal(code, 200);
-    assert.match(warnings.join(), /not sent again.*may still be unread.*follow signals.successor/);
+  const bodies = ["tea", "bad", "jam"];
+  for (const body of bodies) await send(body);
+  for (const span of ["1s", "15s", "1m"]) {
+    await pass(span);
+    for (const body of bodies) {
+      const { code, warnings } = await send(body);
+      assert.deepEqual([code, warnings], [200, undefined]);
+    }
   }
-  assert.equal(await count(), bodies.length + 1);
+  assert.equal(await count(), bodies.length);
 });
 
 Deno.test("the error of a deadline marks where it cuts the last one", async () => {

@@ -7,12 +7,10 @@ import { request } from "../support/signal_shop.ts";
 const CANCEL = "DELETE /jobs/unique?key=k";
 
 /** A worker has read the first of its job's three signals. */
-async function running(options: Json = {}) {
-  const events: unknown[] = [];
-  const node = await protocolNode({}, [], {
-    log: (_, __, fields) => void events.push(fields?.event),
-  });
+async function running(options: Json = {}, sla?: Json) {
+  const node = await protocolNode();
   const send = (body: number) => node.submit(request(body, { name: "greet", ...options }));
+  if (sla) await node.submit(request(0, { name: "greet", signal: undefined, sla }));
   const { id } = await send(1);
   for (const body of [2, 3]) await send(body);
   const worker = node.workerOf("w", { leaseMs: 60_000 });
@@ -22,7 +20,6 @@ async function running(options: Json = {}) {
   return {
     ...node,
     id,
-    events,
     complete: () => worker.report(attempt, { kind: "completed", result: "null" }),
     states: async () =>
       (await node.ask<{ jobs: Job[] }>("GET /jobs?name=greet")).jobs.map(({ state }) => state)
@@ -31,18 +28,28 @@ async function running(options: Json = {}) {
 }
 
 Deno.test("a job that completes after its cancellation was accepted has no successor, and says what it leaves", async () => {
-  const { id, ask, complete, pass, states, events, submit } = await running();
+  const { id, ask, complete, pass, states, submit } = await running();
   await ask(CANCEL);
   await complete();
   await pass(5_000);
   assert.deepEqual(await states(), ["completed"]);
   assert.match(
     JSON.stringify(await ask(`GET /job/${id}/logs`)),
-    /2 unread signals of its unique key.*because it was being cancelled/,
+    /2 unread signals of its unique key.*It was cancelled/,
   );
-  assert.ok(events.includes("job.signals-unread"));
   assert.notEqual((await submit(request(4, { name: "greet" }))).id, id);
 });
+
+for (const isCancelled of [false, true]) {
+  Deno.test(`a job that is stopping for its deadline has ${isCancelled ? "no successor if a person cancels it" : "a successor"}`, async () => {
+    const { ask, complete, pass, states } = await running({}, { cancelAfter: "2s" });
+    await pass(3_000);
+    if (isCancelled) await ask(CANCEL);
+    await complete();
+    await pass(1_000);
+    assert.equal((await states()).length, isCancelled ? 1 : 2);
+  });
+}
 
 Deno.test("a cancellation by key reaches a successor that has yet to be created", async () => {
   const { ask, complete, pass, states, world: { store } } = await running();

@@ -138,7 +138,7 @@ for (const continues of [true, false]) {
   });
 }
 
-Deno.test("a signal that wakes a job which then is cancelled is named before and at a new start", async () => {
+Deno.test("a signal that wakes a job which then is cancelled is named", async () => {
   const { add, ask, pass, job } = shopOf(async (ctx, note) => {
     for (;;) await takeOne(ctx, note);
   });
@@ -148,8 +148,6 @@ Deno.test("a signal that wakes a job which then is cancelled is named before and
   await add(2);
   await ask(`DELETE /job/${id}`);
   assert.equal((await job(id)).signals["interrupted"], "add");
-  const { warnings } = await ask(`POST /job/${id}/retry`, { fromStart: true });
-  assert.match(warnings.join(), /may not have handled the signal "add"/);
 });
 
 for (const continues of [true, false]) {

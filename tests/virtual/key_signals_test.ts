@@ -15,7 +15,6 @@ async function twice(ctx: HandlerContext, { isSecond }: Json) {
 const RUNS = {
   cart: takeAll,
   other: takeAll,
-  expiring: { run: takeAll, expires: "1m" },
   hasty: { run: takeAll, sla: { cancelAfter: "68s" } },
   timely: { run: takeAll, sla: { cancelAfter: "80s" } },
   bounded: { run: twice, sla: { cancelAfter: "100s" } },
@@ -28,11 +27,6 @@ const RUNS = {
     void ctx.waitFor("add", { name: "never awaited" });
     await ctx.sleep("10s");
     return [first];
-  },
-  async failing(ctx: HandlerContext, { isMended }: Json) {
-    const first = await ctx.waitFor("add");
-    await ctx.step("handle", () => assert.ok(isMended));
-    return [first, ...await takeAll(ctx)];
   },
 };
 
@@ -130,44 +124,17 @@ Deno.test("a signal to the job's id stays with that job", async () => {
   assert.match((await log(id))[0]!, /the job has ended with 1 unread signal: "add"/);
 });
 
-Deno.test("a job that has read none has no successor, and says so for any number", async () => {
-  const { ask, pass, job, log, count, logged } = shop();
+Deno.test("a job that has read none keeps its signals, and says so for any number", async () => {
+  const { ask, pass, job, log, count } = shop();
   const { jobs } = await ask(
     "POST /jobs",
     Array.from({ length: 900 }, (_, at) => request(at, { name: "deaf" })),
   );
   await pass("1h");
-  const { id } = jobs[0];
-  assert.deepEqual([await count(), (await job(id)).signals.unread], [1, 900]);
-  assert.match((await log(id)).join(), /900 unread signals of its unique key.*it has read none/);
-  const told = logged.filter(({ event }) => event === "job.signals-unread");
-  assert.deepEqual(told.map((line) => [line["job"], line["unread"]]), [[id, 900]]);
+  const id = (await job(jobs[0].id)).signals.successor;
+  assert.deepEqual([await count(), (await job(id)).signals.unread], [2, 900]);
+  assert.match((await log(id)).join(), /900 unread signals of its unique key.*It has read none/);
 });
-
-for (const retry of [{}, { fromStart: true }]) {
-  Deno.test(`a failed job says what it leaves, and gets it in a retry with ${JSON.stringify(retry)}`, async () => {
-    const { add, ask, delay, pass, job, log } = shop();
-    const options = { name: "failing", payload: {}, retry: { attempts: 1 } };
-    const { id } = await delay("1s", options);
-    for (const body of [1, 2, 3]) await add(body, options);
-    await pass("1m");
-    const { state, signals } = await job(id);
-    assert.deepEqual([state, signals.unread, signals.interrupted], ["failed", 2, "add"]);
-    assert.match((await log(id)).join(), /handling the signal "add", and with 2 unread signals/);
-    assert.match((await log(id)).join(), /With fromStart, it doesn't get that "add" again/);
-    const { warnings = [] } = await ask(`POST /job/${id}/retry`, {
-      ...retry,
-      payload: { isMended: true },
-    });
-    assert.equal(
-      /may not have handled the signal "add"/.test(warnings.join()),
-      "fromStart" in retry,
-    );
-    assert.equal((await add(4, options)).id, id);
-    await pass("2m");
-    assert.deepEqual((await job(id)).result, "fromStart" in retry ? [2, 3, 4] : [1, 2, 3, 4]);
-  });
-}
 
 Deno.test("a cancelled job has no successor, and its retry after a later job is warned of", async () => {
   const { ending, add, ask, pass, job } = shop();
@@ -188,21 +155,14 @@ Deno.test("a cancelled job has no successor, and its retry after a later job is 
   assert.deepEqual((await job((await job(id)).signals.successor)).result, [2, 3]);
 });
 
-Deno.test("a job that expires says what it leaves", async () => {
-  const { add, ask, pass, job } = shop();
-  await ask("PUT /queue/default", { paused: true });
-  const { id } = await add(1, { name: "expiring" });
-  await pass("2m");
-  const { state, signals } = await job(id);
-  assert.deepEqual([state, signals.unread], ["cancelled", 1]);
-});
-
-Deno.test("so does one that its deadline cancels, and a successor's deadline is its own", async () => {
+Deno.test("a job that its deadline cancels has a successor, whose deadline is its own", async () => {
   const { ending, pass, job } = shop();
   const late = await ending({ name: "hasty" });
   await pass("1m");
   const { state, signals } = await job(late);
-  assert.deepEqual([state, signals.unread, signals.successor], ["cancelled", 2, null]);
+  assert.deepEqual([state, signals.unread], ["cancelled", 0]);
+  await pass("3m");
+  assert.equal((await job(signals.successor)).signals.unread, 0);
   const id = await ending({ name: "timely" });
   await pass("3m");
   assert.deepEqual((await job((await job(id)).signals.successor)).result, [2, 3]);
@@ -338,7 +298,7 @@ Deno.test("a fan-out that stops early leaves the later signals to its job", asyn
     const { result, signals } = await job(id);
     if (isCaught) {
       assert.deepEqual([result, (await job(signals.successor)).result], [[1, 3, 2], [2, 3, 2]]);
-    } else assert.deepEqual([signals.unread, signals.interrupted], [1, "add"]);
+    } else assert.deepEqual([signals.unread, (await job(signals.successor)).state], [0, "failed"]);
   }
 });
 

@@ -22,6 +22,7 @@ import type { JobSpec } from "../spec.ts";
 import { isUntouched, isWaiting } from "../start.ts";
 import { type CommandContext, type JobStep, refused, transitionTo, unchanged } from "../step.ts";
 import { type JobState, LOG_STREAM } from "../state.ts";
+import { withSignalsStopped } from "../waits/key_signal_state.ts";
 import { isInStepBackoff, withBackoffsEndingBy } from "../waits/step_backoff.ts";
 
 /** `cancel`: see the table. A second one repeats the abort, in case the first one was lost. */
@@ -39,7 +40,7 @@ export function cancel(job: JobState, context: CommandContext): JobStep {
     reason: "cancelled",
     ...(job.running.worker && { worker: job.running.worker }),
   }] as const;
-  if (job.running.cancelling) return { state: job, reply, effects };
+  if (job.running.cancelling) return { state: withSignalsStopped(job), reply, effects };
   return transitionTo(job, { running: { ...job.running, cancelling: true } }, {
     nowMs,
     reply,

@@ -17,7 +17,7 @@ import { DONE, type JobStep, refused, transitionTo, unchanged } from "../step.ts
 import type { JobState } from "../state.ts";
 import { indexingOf } from "../stored/indexing.ts";
 import { isUndoing } from "../waits/state.ts";
-import { isPassingOn, PASSING_ON } from "../waits/key_signal_state.ts";
+import { isPassingOn, KEEPS_SIGNALS, keepsSignals, PASSING_ON } from "../waits/key_signal_state.ts";
 
 /** `purge`: removes all data of the job, without any notification. */
 export function purge(job: JobState): JobStep {
@@ -29,6 +29,7 @@ export function purge(job: JobState): JobStep {
     );
   }
   if (isPassingOn(job)) return refused(job, PASSING_ON); // (waits.KS2)
+  if (keepsSignals(job)) return refused(job, `it ${KEEPS_SIGNALS}`);
   if (isUndoing(job)) {
     return refused(job, "its steps are being undone: delete it when that has ended");
   }

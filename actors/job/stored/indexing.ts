@@ -24,7 +24,7 @@ import { JOB_STATES, type JobState, type JobStateName } from "../state.ts";
 import { isUndoing, NEVER_MS } from "../waits/state.ts";
 import { largeChars, largeInputChars } from "../value_limit.ts";
 import { isAwaiting, waitLabelsOf } from "./wait_labels.ts";
-import { isPassingOn } from "../waits/key_signal_state.ts";
+import { owesSignals } from "../waits/key_signal_state.ts";
 
 /** The prefix of jobs' lanes. */
 const JOB_LANES = "job";
@@ -383,7 +383,7 @@ function wakeAtMs(job: JobState): number | null {
 
 function expireAtMs(job: JobState): number | null {
   const { state, finishedAtMs, spec } = job;
-  if (finishedAtMs === null || isUndoing(job) || isPassingOn(job)) return null;
+  if (finishedAtMs === null || isUndoing(job) || owesSignals(job)) return null;
   const { completedMs, failedMs } = spec.retention;
   return finishedAtMs + (state === "completed" ? completedMs : failedMs);
 }

@@ -4,6 +4,8 @@
  * Invariants: waits.W1. A wait ends once, and its outcome is committed with its end. waits.W2. A signal leaves the mailbox
  * only for a handler that has received every earlier outcome, and so has shown that it still awaits the signal.
  * waits.W3. Times and signals end waits in the order in which they came, however late the job looks at them.
+ * waits.KS6. In a job that a deadline may cancel, a signal for its key leaves the mailbox only for an attempt that runs.
+ * Otherwise it would stay with a job whose handler has never got it.
  * @module
  */
 import { isBlockedBy } from "../blockers.ts";
@@ -40,6 +42,10 @@ export class WaitsChange {
   readonly inserts: Omit<Draft, "shard">[] = [];
   /** A wait that the handler awaits has ended, or may end in a replay. */
   hasNews = false;
+  /** A wait will take a signal when the job starts (waits.KS6). */
+  hasSignalReady = false;
+  /** An attempt begins or goes on after this change. */
+  hasAttempt = false;
   #lines: { readonly stream: string; readonly texts: string[] } | undefined;
 
   constructor(readonly job: JobState, readonly nowMs: number) {
@@ -112,6 +118,11 @@ export class WaitsChange {
       const match = firstMatchOf(awaited, this.waits.mailbox);
       if (match !== undefined && match.signal.atMs <= (due?.untilMs ?? Infinity)) { // (waits.W3)
         if (!isUpToDate || this.hasNews) return; // (waits.W2)
+        const mayBeCancelled = !this.hasAttempt && this.job.spec.sla.cancelAfterMs !== undefined;
+        if (match.signal.byKey && mayBeCancelled) { // (waits.KS6)
+          this.hasSignalReady = true;
+          return;
+        }
         this.set({ mailbox: this.waits.mailbox.filter((signal) => signal !== match.signal) });
         const { name, body: result, key, strict, byKey } = match.signal;
         const isKeyless = key === undefined && match.wait.takesKeyless;
@@ -159,7 +170,8 @@ export class WaitsChange {
   /** The step with this change. A suspended job that has news becomes due; nothing else is an event for listeners. */
   step(reply: JobReply = DONE): JobStep {
     const { job, waits, nowMs, carries } = this;
-    const wakes = this.hasNews && this.isSuspended;
+    const isReady = this.hasSignalReady && job.state === "scheduled";
+    const wakes = (this.hasNews || isReady) && this.isSuspended;
     if (!wakes && waits === (job.waits ?? NO_WAITS) && carries === undefined) {
       return unchanged(job, reply);
     }
@@ -167,7 +179,7 @@ export class WaitsChange {
       ? transitionTo(job, {
         state: "pending",
         runAtMs: Math.min(job.runAtMs, nowMs),
-        waits: { ...waits, suspended: undefined },
+        waits: this.hasNews ? { ...waits, suspended: undefined } : waits,
       }, { nowMs, reply })
       : unchanged({ ...job, waits }, reply);
     return carries === undefined ? step : { ...step, carries };

@@ -39,9 +39,30 @@ export function unreadByKey({ waits }: Recipient): readonly Signal[] {
   return waits?.mailbox.filter(({ byKey }) => byKey) ?? [];
 }
 
-/** Tells whether the job has completed, and doesn't know yet that its successor exists. */
+/** Tells whether the job has ended, and doesn't know yet that its successor exists. */
 export function isPassingOn(job: Recipient): boolean {
   return job.keySignals?.successor !== undefined && unreadByKey(job).length > 0;
+}
+
+/** Tells whether the job has ended, and its unread signals wait for its key's next submission (waits.KS4). */
+export function keepsSignals(job: Recipient): boolean {
+  return job.keySignals?.keptAs !== undefined && unreadByKey(job).length > 0;
+}
+
+/** Tells whether the job has ended with signals that another job has yet to get (waits.KS2). */
+export function owesSignals(job: Recipient): boolean {
+  return isPassingOn(job) || keepsSignals(job);
+}
+
+/** The end of a refusal because of a job that keeps signals. */
+export const KEEPS_SIGNALS = "keeps unread signals for the next job of its unique key. Retry it, " +
+  "send the key another signal, or drop them with: orrery drop-signals ID NAME";
+
+/** For a job that a person cancels while it is stopping already (waits.KS5). */
+export function withSignalsStopped(job: JobState): JobState {
+  const { keySignals } = job;
+  if (keySignals === undefined || keySignals.wasStopped) return job;
+  return { ...job, keySignals: { ...keySignals, wasStopped: true } };
 }
 
 /** The signals that stay in the job's mailbox, and the name of the one that its failure or cancellation has cut short. */

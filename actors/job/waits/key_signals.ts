@@ -2,17 +2,19 @@
  * KeySignals: the signals that are sent to a unique key instead of a job's id, and what becomes of those that its job
  * leaves unread.
  *
- *     unfinished ──completes, has read some and leaves some──▶ passing on ──its key has admitted the successor──▶ over
- *         └──ends in any other way──▶ over, and says what it leaves
+ *     unfinished ──ends, and has read one or got a new one──▶ passing on ──its key has admitted the successor──▶ over
+ *         ├──ends without either──▶ keeping ──its key has admitted the job of the next submission──▶ over
+ *         └──a person cancels it──▶ over, with its signals
  *
- * Intuition: they share the mailbox with the job's other signals, and are marked. A job that is passing them on still
- * holds its key, so no later signal can overtake them.
+ * Intuition: they share the mailbox with the job's other signals, and are marked. The key's next job begins with those
+ * that are unread, so no later signal can overtake them.
  *
  * Invariants: waits.KS1. A signal is committed with its receipt, and is not taken if it may have come since its sender
- * looked for that receipt. waits.KS2. A job that is passing on its signals keeps them, and is neither deleted nor run
- * again. waits.KS3. Only a job that has read such a signal has a successor, so every chain of successors ends.
- * waits.KS4. A job that ends without a successor says in its log what it leaves. waits.KS5. A job that is being
- * cancelled takes no such signal, and has no successor even if its attempt completes.
+ * looked for that receipt. waits.KS2. A job that owes signals to another is not deleted, and doesn't run again with those
+ * that the other has got. waits.KS3. Only a job that has read such a signal, or got one after its creation, has a
+ * successor at once, so every chain of successors ends. waits.KS4. Any other keeps them for the key's next submission.
+ * waits.KS5. A job that is being cancelled takes no such signal. If a person has cancelled it, it passes on none, even
+ * if its attempt completes.
  * Not here: the creation of the successor (actors/unique/successor_driver.ts), and the sender's side
  * (services/jobs/submit/key_signaller.ts).
  * @module
@@ -20,6 +22,7 @@
 import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
 import { type ActorId, actorId, fnv1a } from "../../../runtime/ids.ts";
 import { isBeingCancelled } from "../deadlines/being_cancelled.ts";
+import { BY_DEADLINE } from "../deadlines/cancel_time.ts";
 import type { JobMessage } from "../messages.ts";
 import { type JobState, LOG_STREAM } from "../state.ts";
 import {
@@ -31,7 +34,7 @@ import {
   withState,
 } from "../step.ts";
 import { WaitsChange } from "./change.ts";
-import { isPassingOn, leftByKey, unreadByKey } from "./key_signal_state.ts";
+import { keepsSignals, owesSignals, unreadByKey } from "./key_signal_state.ts";
 import { fillOf, namesOf, whyFull } from "./signals.ts";
 import { NO_WAITS, type Signal } from "./state.ts";
 
@@ -69,7 +72,8 @@ export function receiveKeySignals(
     taken++;
   }
   change.receive(mailbox.slice(mailbox.length - taken));
-  if (fillOf(change.waits.mailbox) > 1) {
+  const isAboutToTake = change.hasSignalReady && fillOf(job.waits?.mailbox ?? []) <= 1;
+  if (fillOf(change.waits.mailbox) > 1 && !isAboutToTake) {
     const why = whyFull(mailbox.slice(0, -taken));
     return unchanged(job, { kind: "refused", state: job.state, why, reason: "mailbox-full" });
   }
@@ -100,26 +104,27 @@ function mayHaveCome(
   return newer < 0 || from < 0 || known.some((mark) => recent.includes(mark, from));
 }
 
-/** Decides whether a job that completes has a successor (waits.KS3), and forgets that when it runs again. */
-export function decideSuccessor(step: JobStep, { before, context }: JobChange): JobStep {
+/** Decides who gets the signals that a job leaves at its end, and forgets that when it runs again. */
+export function decideSuccessor(step: JobStep, change: JobChange): JobStep {
   const job = step.state;
-  if (job.keySignals === undefined || job.finishedAtMs === before.finishedAtMs) return step;
-  const { successor: _, wasStopped: _earlier, ...keySignals } = job.keySignals;
+  if (job.keySignals === undefined || job.finishedAtMs === change.before.finishedAtMs) return step;
+  const { successor: _, keptAs: _kept, wasStopped, ...keySignals } = job.keySignals;
   if (job.finishedAtMs === null) {
     // Other jobs of its key may have got signals meanwhile, so senders must look for their receipts again.
     const again = { ...keySignals, count: keySignals.count + 1, recent: "" };
     return withState(step, { ...job, keySignals: again });
   }
-  const passesOn = job.state === "completed" && Boolean(job.waits?.readByKey) &&
-    unreadByKey(job).length > 0;
-  if (!passesOn) return step;
-  if (before.running?.cancelling) { // (waits.KS5)
-    return withState(step, { ...job, keySignals: { ...keySignals, wasStopped: true } });
-  }
-  return withState(step, {
-    ...job,
-    keySignals: { ...keySignals, successor: successorId(context) },
-  });
+  if (unreadByKey(job).length === 0 || wasStopped || isEndedByPerson(change)) return step; // (waits.KS5)
+  const id = successorId(change.context);
+  const goesOn = Boolean(job.waits?.readByKey) || keySignals.count > 0; // (waits.KS3)
+  const next = goesOn ? { successor: id } : { keptAs: id };
+  return withState(step, { ...job, keySignals: { ...keySignals, ...next } });
+}
+
+/** A job of a parent, flow or schedule has an id of its own, so it has no signals of a key, and none of them cancels here. */
+function isEndedByPerson({ before, message }: JobChange): boolean {
+  return message.kind === "cancel" ||
+    before.running?.cancelling === true && before.cancelledBy !== BY_DEADLINE;
 }
 
 /** It has the form of the id of any job of the key. */
@@ -132,49 +137,36 @@ function successorId({ id, unique }: ReducerContext): ActorId {
 /** `passed-on`: its successor has its signals. If it `isLost`, the job's key has gone to another job without them. */
 export function passedOn(
   job: JobState,
-  { successor, isLost }: Extract<JobMessage, { readonly kind: "passed-on" }>,
+  { successor, keptAs, isLost }: Extract<JobMessage, { readonly kind: "passed-on" }>,
   { nowMs }: Pick<ReducerContext, "nowMs">,
 ): JobStep {
-  if (!isPassingOn(job) || job.keySignals?.successor !== successor) return unchanged(job);
-  const { successor: _, ...withoutSuccessor } = job.keySignals;
+  if (!owesSignals(job)) return unchanged(job);
+  const { successor: named, keptAs: kept, ...keySignals } = job.keySignals!;
+  if ((named ?? kept) !== (keptAs ?? successor)) return unchanged(job);
   const { waits = NO_WAITS } = job;
-  const patch = isLost
-    ? { keySignals: withoutSuccessor }
-    : { waits: { ...waits, mailbox: waits.mailbox.filter(({ byKey }) => !byKey) } };
-  // The job has ended already, so this is no event for webhooks and streams.
-  const step = isLost ? transitionTo(job, patch, { nowMs }) : unchanged({ ...job, ...patch });
+  const patch = isLost ? { keySignals } : {
+    keySignals: { ...keySignals, successor },
+    waits: { ...waits, mailbox: waits.mailbox.filter(({ byKey }) => !byKey) },
+  };
+  const step = isLost
+    ? transitionTo(job, patch, { nowMs })
+    // The job has ended already, so this is no event for webhooks and streams.
+    : unchanged({ ...job, ...patch });
+  const names = namesOf(unreadByKey(job));
   const text = isLost
-    ? whatIsLeft(step.state)
-    : `the job ${successor} has got the signals that this job left unread: ${
-      namesOf(unreadByKey(job))
-    }`;
+    ? `the job's unique key has gone to a job that can't get its unread signals: ${names}. A retry gives them to this job`
+    : `the job ${successor} has got the signals that this job left unread: ${names}`;
   const texts = [`${new Date(nowMs).toISOString()} ${text}`];
   return { ...step, carries: { lines: { stream: LOG_STREAM, texts } } };
 }
 
-/** For a finished job: which signals of its key no job handles, why, and what to do; undefined: there are none (waits.KS4). */
+/** For a finished job: why the unread signals of its key are still in its mailbox; undefined: they aren't. */
 export function whatIsLeft(job: JobState): string | undefined {
-  const { unread, interrupted } = leftByKey(job);
-  if (job.finishedAtMs === null || unread.length === 0 && interrupted === undefined) return;
-  const left = `${unread.length} unread ${unread.length === 1 ? "signal" : "signals"} of its ` +
-    `unique key: ${namesOf(unread)}`;
-  if (job.state === "completed") {
-    const why = job.keySignals?.wasStopped
-      ? "it was being cancelled"
-      : job.waits?.readByKey
-      ? "its key has gone to another job"
-      : "it has read none";
-    return `the job has completed with ${left}. No new job gets them, because ${why}. Its ` +
-      "timeline lists them, and a retry with fromStart gives them to this job again";
-  }
-  const parts = [
-    interrupted !== undefined &&
-    `while it may still have been handling the signal "${interrupted}"`,
-    unread.length > 0 && `with ${left}`,
-  ];
-  return `the job ${job.state === "failed" ? "has failed" : "was cancelled"} ${
-    parts.filter(Boolean).join(", and ")
-  }. No new job gets its signals. Its timeline lists them, and a retry lets this job go on with them${
-    interrupted === undefined ? "" : `. With fromStart, it doesn't get that "${interrupted}" again`
-  }`;
+  const unread = unreadByKey(job);
+  if (unread.length === 0 || job.keySignals?.successor !== undefined) return undefined;
+  const fate = keepsSignals(job)
+    ? "It has read none, so they wait for the job of the key's next submission"
+    : "It was cancelled, so they stay with it, and a retry lets it read them";
+  return `the job has ended with ${unread.length} unread ` +
+    `${unread.length === 1 ? "signal" : "signals"} of its unique key: ${namesOf(unread)}. ${fate}`;
 }

@@ -18,7 +18,7 @@ import { SKIPPED_ERROR_NAME } from "../attempt/waits.ts";
 import { isBlockedBy } from "../blockers.ts";
 import { isCancelledByDeadline } from "../deadlines/cancel_time.ts";
 import { childIdIn, withFailedCalls } from "./failed_calls.ts";
-import { isPassingOn } from "./key_signal_state.ts";
+import { owesSignals } from "./key_signal_state.ts";
 import { isChildId, itemId } from "../submitting/child_ids.ts";
 import { draftOfEntry, type Outbox } from "../../outbox/outbox.ts";
 import { AT_ONCE } from "../../outbox/timing.ts";
@@ -60,7 +60,7 @@ export interface ChildNews {
   readonly readsLarge?: true | undefined;
   /** Jobs of an ordinary flow whose parents there may have run again (job.O1). */
   readonly check?: readonly ActorId[] | undefined;
-  /** A completed job whose unread signals go to its successor (key_signals.ts). */
+  /** A finished job whose unread signals go to its successor (key_signals.ts). */
   readonly passOn?: ActorId | undefined;
   /** The fan-outs of a parent's earlier run. Their journals can be too many to delete in one commit. */
   readonly drop?: { readonly parent: ActorId } & Pick<JobWaits, "itemPages"> | undefined;
@@ -105,7 +105,7 @@ export function withChildNews(
     }
     const cancel = before.finishedAtMs === null ? attachedChildrenOf(waits) : [];
     if (cancel.length > 0) news = { cancel }; // (waits.W11)
-    if (isPassingOn(job)) news = { ...news, passOn: id };
+    if (owesSignals(job)) news = { ...news, passOn: id };
     if (isUndoing(job)) news = { ...news, fill: id }; // (waits.U2)
     else if (parent !== undefined) {
       news = { ...news, ended: { parent, end: endOf(id, job), place: job.place } }; // (waits.W10)

@@ -118,6 +118,7 @@ export function reportWaits(
 ): JobStep {
   if (job.running?.token !== token) return refused(job, STALE);
   const change = new WaitsChange(job, nowMs);
+  change.hasAttempt = true;
   const refusal = whyRefused(job, report, { steps, isOrdered });
   if (refusal !== null) return unchanged(job, { kind: "done", refusal });
   const isApplied = apply(change, report, { id, nowMs, steps });
@@ -177,9 +178,11 @@ export function suspend(
     notBegun: isOutdated && report.begin.length > 0 ? report.begin.map(waitId) : undefined,
     seenBeforeRevision: report.revision === undefined ? undefined : seenBeforeRevision,
   };
-  const patch: JobPatch = isDue
-    ? { state: "pending", runAtMs: moment.nowMs, waits }
-    : { state: "scheduled", runAtMs: nextTimeMs(waits), waits: { ...waits, suspended: true } };
+  const patch: JobPatch = isDue ? { state: "pending", runAtMs: moment.nowMs, waits } : {
+    state: change.hasSignalReady ? "pending" : "scheduled",
+    runAtMs: change.hasSignalReady ? moment.nowMs : nextTimeMs(waits),
+    waits: { ...waits, suspended: true },
+  };
   const { carries } = change;
   return { patch, ...(carries && { carries }) };
 }
@@ -203,6 +206,7 @@ export function toRerun(waits: JobWaits, rerun: Rerun): JobWaits {
 export function resume(job: JobState, nowMs: number, start: (job: JobState) => JobStep): JobStep {
   // A start may be committed a little ahead of its time.
   const change = new WaitsChange(job, Math.max(nowMs, job.runAtMs));
+  change.hasAttempt = true;
   change.settle(change.isSuspended);
   const woken = { ...job, waits: { ...change.waits, suspended: undefined } };
   const step = start(woken);

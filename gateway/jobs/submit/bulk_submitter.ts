@@ -60,7 +60,7 @@ export class BulkSubmitter {
         const problem = failureProblem(result, { where: "POST /jobs", unexpected });
         tell(places[at]!, this.#stops.failed(allowed[at]!, problem));
       } else if ("record" in result) {
-        tell(places[at]!, result.record.id, answerWarnings(list[places[at]!]!, result));
+        tell(places[at]!, result.record.id, answerWarnings(result));
       } else tell(places[at]!, submissionProblem(result));
     });
   }

@@ -265,7 +265,7 @@ class Batch {
       this.#outcomes[place] = result instanceof Error
         ? this.#refused(this.#failure(result))
         : "record" in result
-        ? this.#accepted(result, answerWarnings(submission, result, warnings))
+        ? this.#accepted(result, answerWarnings(result, warnings))
         : this.#refused(submissionProblem(result));
       // Not from within this call: a long chain of refusals would overflow the stack.
       if (followers.length > 0) void Promise.resolve().then(() => this.#send(followers, finish));

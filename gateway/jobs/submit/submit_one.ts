@@ -137,9 +137,7 @@ export function submitRoute({ clock, bodies, submissions, ...deps }: SubmitDeps)
       return answer(outcome, {
         minimal,
         nowMs: clock.wallMs(),
-        warnings: isControl
-          ? pauseWarnings(outcome)
-          : answerWarnings(submission, outcome, warnings),
+        warnings: isControl ? pauseWarnings(outcome) : answerWarnings(outcome, warnings),
       });
     },
   });

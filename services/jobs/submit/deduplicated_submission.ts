@@ -18,7 +18,9 @@ import { isOvertaken } from "../../../actors/job/call_order.ts";
 import { decodeJob, JOB_KIND, newJob } from "../../../actors/job/codec.ts";
 import type { JobMessage, JobReply } from "../../../actors/job/messages.ts";
 import type { JobSpec } from "../../../actors/job/spec.ts";
+import { type FirstSignals, withFirstSignals } from "../../../actors/job/waits/key_signal_state.ts";
 import { decide, type DedupDecision } from "../../../actors/unique/dedup_rule.ts";
+import { bequestOf } from "../../../actors/unique/successor_driver.ts";
 import type { AskOutcome } from "../../../runtime/actor/behaviour.ts";
 import { Fault, unreachable } from "../../../runtime/fault.ts";
 import { type ActorId, actorId } from "../../../runtime/ids.ts";
@@ -40,6 +42,7 @@ import {
 } from "./earlier_try.ts";
 import { deleteDisplaced } from "./displaced_job.ts";
 import { whyKeptInVain, whyOverlapping } from "./ending_holder.ts";
+import { refusalForKeptSignals } from "./kept_signals.ts";
 import { KeyReader } from "./key_reader.ts";
 import {
   askForKey,
@@ -160,6 +163,9 @@ async function trySubmit(
   if (known) return known;
   switch (verdict.kind) {
     case "admit": {
+      const hasWindow = verdict.holder.untilMs !== null;
+      const refusal = refusalForKeptSignals(found.job, { spec, hasOwnId: Boolean(own), hasWindow });
+      if (refusal !== undefined) return refusal;
       const outcome = await createWithinQuota(deps.quotas, {
         jobs: [spec],
         create: () =>
@@ -222,11 +228,13 @@ async function admit(
     : actorId(`${hash}@${deps.ids.next(deps.clock.wallMs())}`);
   const fingerprint = tried && mayMerge(gate) ? tried.token : spec.fingerprint;
   const due: JobSpec = { ...spec, runAtMs: verdict.holder.dueAtMs, fingerprint };
+  const bequest = bequestOf(found.job, { jobId: id, nowMs: deps.clock.wallMs() });
   const outcome = await askForKey(deps, { hash, found }, {
     kind: "admit",
     ...found.read,
-    holder: { jobId: id, ...verdict.holder },
+    holder: { jobId: id, ...verdict.holder, ...(bequest && { takesSignals: true }) },
     spec: due,
+    ...bequest,
     // A first try can arrive after its repetition.
     hasNewId: tried ? tried.firstTryMs === undefined && !found.exists : !deps.ids.mayRepeat,
   });
@@ -234,20 +242,22 @@ async function admit(
   const { reply } = outcome;
   if (reply.kind !== "admitted") return "outrun";
   const waiting = verdict.holder.after === undefined ? null : "key";
-  return { kind: "accepted", record: admittedRecord(deps, due, { id, atMs: reply.atMs, waiting }) };
+  const made = { id, atMs: reply.atMs, waiting, signals: bequest?.signals } as const;
+  return { kind: "accepted", record: admittedRecord(deps, due, made) };
 }
 
 /** The job as it was made in the gatekeeper's commit; listeners are told. */
 function admittedRecord(
   deps: SubmissionDeps,
   spec: JobSpec,
-  { id, atMs, waiting }: {
+  { id, atMs, waiting, signals }: {
     readonly id: ActorId;
     readonly atMs: number;
     readonly waiting: "key" | null;
+    readonly signals: FirstSignals | undefined;
   },
 ): JobRecord {
-  const job = { ...newJob(spec, atMs), waiting };
+  const job = withFirstSignals({ ...newJob(spec, atMs), waiting }, signals);
   deps.feed.publish(jobChangeOf({ id, version: 1, atMs, after: job }));
   const snapshot = { id, version: 1, shard: deps.system.shardOf(id) };
   return recordOfState(job, snapshot, { nowMs: atMs, queues: deps.queues });

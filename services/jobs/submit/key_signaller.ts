@@ -26,11 +26,11 @@ import type { JobState, KeySignals } from "../../../actors/job/state.ts";
 import { encodeBody } from "../../../actors/job/stored/body.ts";
 import { SUBMITTED_ACTORS_MAX } from "../../../actors/job/submitting/submission.ts";
 import { isPassingOn, withFirstSignals } from "../../../actors/job/waits/key_signal_state.ts";
-import { MAILBOX_CHARS_MAX } from "../../../actors/job/waits/signals.ts";
+import { fillOf, MAILBOX_CHARS_MAX, whyFull } from "../../../actors/job/waits/signals.ts";
 import { holderOfSignals, holds, type KeyHolder } from "../../../actors/unique/dedup_rule.ts";
 import { isNamedAfterKey, sharedKeyHash } from "../../../actors/unique/names_driver.ts";
 import type { KeySignal, SignalRule } from "../../../actors/unique/spec.ts";
-import { passOnSignals } from "../../../actors/unique/successor_driver.ts";
+import { bequestOf, passOnSignals } from "../../../actors/unique/successor_driver.ts";
 import type { AskOutcome } from "../../../runtime/actor/behaviour.ts";
 import { delay } from "../../../runtime/async.ts";
 import { sha256 } from "../../../runtime/builtin_module_driver.ts";
@@ -44,9 +44,9 @@ import { recordOf, recordOfState } from "../record.ts";
 import { createWithinQuota, reserveChange } from "../reserve_quota.ts";
 import type { SubmitOutcome } from "../service.ts";
 import { firstSignalWarning } from "./first_signal.ts";
+import { refusalForKeptSignals } from "./kept_signals.ts";
 import { KeyLines, type Rounds, type Waiting } from "./key_lines.ts";
 import type { SubmissionDeps } from "./needs.ts";
-import { repetitionWarning } from "./repeated_signal.ts";
 import {
   askForKey,
   BUSY_MS_MAX,
@@ -148,6 +148,8 @@ class SignalsOfKey implements Rounds {
     if (requests.length === 0) return;
     const { holder } = found;
     if (holder === null || job === null || !holds({ holder, job }, deps.clock.wallMs())) {
+      const refusal = refusalForKeptSignals(found.job, { spec });
+      if (refusal !== undefined) return this.#answer(requests.length, refusal);
       return await this.#begin(found, requests[0]!);
     }
     const why = whyNoSignals({ holder, job }, { hash: this.hash, spec });
@@ -243,7 +245,10 @@ class SignalsOfKey implements Rounds {
     }
   }
 
-  /** Has the key admit a new job with this signal. */
+  /**
+   * Has the key admit a new job with this signal, behind those that its last job keeps. If these leave no room for it, the
+   * job is still created, because nothing else would make room.
+   */
   async #begin(
     found: SharedKeyState,
     request: Request,
@@ -253,10 +258,21 @@ class SignalsOfKey implements Rounds {
     const nowMs = clock.wallMs();
     const name = sha256(deps.ids.next(nowMs), "hex");
     const jobId = actorId(`${this.hash}@${name.slice(0, 20)}`);
-    const receipts = [receiptOf(request, { jobId, nowMs })].filter((one) => one !== undefined);
-    const mailbox = [{ ...contentOf(request), atMs: nowMs, byKey: true } as const];
+    const bequest = bequestOf(found.job, { jobId, nowMs });
+    const kept = bequest?.signals.mailbox ?? [];
+    const signal = { ...contentOf(request), atMs: nowMs, byKey: true } as const;
+    const hasRoom = fillOf([...kept, signal]) <= 1;
+    const mailbox = hasRoom ? [...kept, signal] : kept;
+    const receipt = hasRoom ? receiptOf(request, { jobId, nowMs }) : undefined;
+    const receipts = [...bequest?.receipts ?? [], ...receipt ? [receipt] : []];
     const submission = encodeBody(spec, nowMs);
-    const keySignals: KeySignals = { count: 0, recent: "", submission, submittedAtMs: nowMs };
+    const keySignals: KeySignals = {
+      ...bequest?.signals.keySignals,
+      count: 0,
+      recent: "",
+      submission,
+      submittedAtMs: nowMs,
+    };
     const asked = await createWithinQuota(deps.quotas, {
       jobs: [{ ...spec, payload: spec.payload + request.signal.body }],
       create: async () => {
@@ -279,6 +295,7 @@ class SignalsOfKey implements Rounds {
     if (typeof asked === "string") return unreplied(asked);
     const job = withFirstSignals(newJob(spec, asked.atMs), { mailbox, keySignals });
     feed.publish(jobChangeOf({ id: jobId, version: 1, atMs: asked.atMs, after: job }));
+    if (!hasRoom) throw new Refused("too-many-waiting", `${jobId}: ${whyFull(kept)}`, 1);
     const place = { id: jobId, version: 1, shard: system.shardOf(jobId) };
     const record = recordOfState(job, place, { nowMs, queues });
     this.#answerFirst({ kind: "accepted", record }, found.job);
@@ -347,7 +364,7 @@ function receiptOf(
 
 /** A job that is deleted already, or no longer the sender's, is shown as this request would have made it. */
 async function repeatedOutcome(
-  { deps: { system, clock, queues }, spec, signal, fingerprint }: Request,
+  { deps: { system, clock, queues }, spec, fingerprint }: Request,
   stored: Snapshot,
 ): Promise<SubmitOutcome | Error> {
   let receipt;
@@ -360,11 +377,9 @@ async function repeatedOutcome(
   if (receipt.fingerprint !== fingerprint) return { kind: "key-reused", id };
   const found = await system.read(id);
   const nowMs = clock.wallMs();
-  const own = ownJob(found, whoseIs(spec));
-  const warning = await repetitionWarning(system, signal, { id, job: own, whose: whoseIs(spec) });
-  const job = own ?? newJob(spec, nowMs);
+  const job = ownJob(found, whoseIs(spec)) ?? newJob(spec, nowMs);
   const place = found ?? { id, version: 1, shard: system.shardOf(id) };
-  return { kind: "replayed", record: recordOfState(job, place, { nowMs, queues }), warning };
+  return { kind: "replayed", record: recordOfState(job, place, { nowMs, queues }) };
 }
 
 /** A crashed actor is restarted and may get the message again, so the outcome is as unknown as after a deadline. */
