@@ -18,6 +18,7 @@ import { keyPlanOf, type PlannedKeyed } from "./plans/keys.ts";
 import { limitPlanOf, type PlannedLimits } from "./plans/limits.ts";
 import type { PlannedAction } from "./plans/planned_action.ts";
 import type { PlannedJob } from "./plans/planned_job.ts";
+import { windingDownPlanOf } from "./plans/winding_down.ts";
 import { workflowPlanOf } from "./plans/workflows.ts";
 import { orderedPlanOf, type PlannedProducer } from "./plans/ordered_keys.ts";
 import { ownerPlanOf } from "./plans/owners.ts";
@@ -165,6 +166,7 @@ export function planOf(seed: number): Plan {
   const submitting = submissionPlanOf(random.fork("submissions"), { healAtMs });
   const owned = ownerPlanOf(random.fork("owners"), { jobs, flows: graphs.flows });
   const ordered = orderedPlanOf(random.fork("ordered"), { healAtMs });
+  const leaving = windingDownPlanOf(random.fork("winding down"), { healAtMs });
   const waiting = workflowPlanOf(random.fork("workflows"), { healAtMs });
   const actions = random.fork("deeds");
   return {
@@ -182,8 +184,8 @@ export function planOf(seed: number): Plan {
     jobs: [jobs, limited.jobs, late, changed.jobs, submitting, owned.jobs, waiting.jobs].flat(),
     schedules: recurring.schedules,
     flows: graphs.flows,
-    keyed: keyPlanOf(random.fork("keys"), { healAtMs }),
-    producers: ordered.producers,
+    keyed: [...keyPlanOf(random.fork("keys"), { healAtMs }), ...leaving.keyed],
+    producers: [...ordered.producers, ...leaving.producers],
     senders: [],
     limits: limited.limits,
     actions: [
@@ -193,6 +195,7 @@ export function planOf(seed: number): Plan {
       ...owned.actions,
       ...ordered.actions,
       ...waiting.actions,
+      ...leaving.actions,
       ...commandsOf(actions, { profile, jobs }),
       ...limitsOf(actions, { profile, healAtMs }),
       ...faultsOf(actions, { profile, healAtMs }),

@@ -26,6 +26,7 @@ import { backoff, cancelled, noEarlyStart, startedAsCommitted } from "./starts.t
 import { covered, throttled, unique } from "./keys.ts";
 import { submissions } from "./submissions.ts";
 import { fence, takeover, versions } from "./store_rules.ts";
+import { keyWaits } from "./winding_down.ts";
 import { workflows } from "./workflows.ts";
 
 /** What every run is checked for. */
@@ -63,6 +64,7 @@ export const CHECKERS: readonly Checker[] = [
   throttled,
   covered,
   keyOrder,
+  keyWaits,
   items,
   itemOptions,
   itemOrder,

@@ -10,8 +10,8 @@ import type { Commit } from "../record/events.ts";
 import type { Ledger } from "../record/ledger.ts";
 import type { Checker } from "./checker.ts";
 
-/** A job of a key: `<hash>@<id>`, or `<hash>.<number>` if the client has chosen its id. */
-const KEYED = /^([udt][A-Za-z0-9_-]{43})[@.]/;
+/** A job of a key: `<hash>@<id>`, or `<hash>.<number>` if the client has chosen its id. Their children have a slash. */
+const KEYED = /^([udt][A-Za-z0-9_-]{43})[@.][^/]*$/;
 
 /** unique.Q1, unique.Q4. */
 export const unique: Checker = {

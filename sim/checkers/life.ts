@@ -43,6 +43,9 @@ export const transitions: Checker = {
           before.job.turn?.isHeld === true && after.job.turn?.isHeld === false ||
           before.job.turn?.watchedToMs !== undefined && after.job.turn?.watchedToMs === undefined ||
           !isDeepStrictEqual(before.job.waits, after.job.waits) ||
+          // It notes which of its children are at work, or that its unique key waits for that.
+          !isDeepStrictEqual(before.job.leftChildren, after.job.leftChildren) ||
+          FINAL.includes(state) && before.snapshot.index.expireAtMs === null ||
           // It has taken items.
           (before.job.tail?.lines ?? 0) < (after.job.tail?.lines ?? 0) ||
           // A new owner commits it as it is, if it has no group of failures.
@@ -74,6 +77,8 @@ export const completion: Checker = {
         const { id, before } = event;
         if (before && isRerun(before, event.after)) completed.delete(id);
         if (event.after.job.state !== "completed") return;
+        // It is winding down.
+        if (before?.job.state === "completed" && before.snapshot.index.expireAtMs === null) return;
         const times = (completed.get(id) ?? 0) + 1;
         completed.set(id, times);
         if (times > 1) fail(id, `completed ${times} times`);

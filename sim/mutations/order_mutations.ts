@@ -20,6 +20,19 @@ export const ORDER_MUTATIONS: readonly Mutation[] = [
     }),
   },
   {
+    name: "key-forgets-children",
+    breaks: "a job doesn't hear that a child which has ended has left children at work",
+    behaviour: (behaviour) => ({
+      ...behaviour,
+      receive: (job, message, context) =>
+        behaviour.receive(
+          job,
+          message.kind === "children-ended" ? { ...message, windingDown: [] } : message,
+          context,
+        ),
+    }),
+  },
+  {
     name: "batch-joins-backwards",
     breaks: "the jobs of a batch join their ordered key in reverse",
     orderedKey: (key) => ({

@@ -19,6 +19,7 @@ import type { ReportsWithSubmit } from "../../handler/inline_runner.ts";
 import { readSubmission } from "../../node/executor/handler_submission.ts";
 import type { Clock, Timer } from "../../runtime/clock.ts";
 import { Fault } from "../../runtime/fault.ts";
+import { LEAVER } from "../plans/winding_down.ts";
 import { WORKFLOW_HANDLER } from "../plans/workflows.ts";
 import type { Observe } from "../record/events.ts";
 import type { Random } from "../world/random.ts";
@@ -142,7 +143,7 @@ export class SimExecutor implements Executor {
     this.#submissions.begin(order, null);
     const own = this.#options.own?.get(order.name);
     if (own) return void this.#runOwn(live, own);
-    if (order.name === WORKFLOW_HANDLER) return this.#runWorkflow(live);
+    if (order.name === WORKFLOW_HANDLER || order.name === LEAVER) return this.#runWorkflow(live);
     const script = this.#scriptOf(order);
     const { timeoutMs } = order;
     if (timeoutMs !== null && script.forMs > timeoutMs) {

@@ -8,8 +8,10 @@ import { failureOf } from "../../handler/attempt/failure.ts";
 import type { ReportsWithSubmit } from "../../handler/inline_runner.ts";
 import { delay } from "../../runtime/async.ts";
 import type { Clock } from "../../runtime/clock.ts";
+import { LEAVER } from "../plans/winding_down.ts";
 import type { Observe } from "../record/events.ts";
 import { type Host, runWorkflow, type WorkflowPayload } from "../workflows/interpreter.ts";
+import { leave } from "./leaver.ts";
 
 export interface WorkflowAttempt {
   readonly clock: Clock;
@@ -55,8 +57,12 @@ export async function runWorkflowAttempt(
     observe: (observation) => isLive() && observe({ kind: "observed", key, observation }),
   };
   try {
-    const { workflow } = JSON.parse(order.payload) as WorkflowPayload;
-    const result = JSON.stringify(await runWorkflow(ctx, workflow, host));
+    const payload = JSON.parse(order.payload);
+    const result = JSON.stringify(
+      order.name === LEAVER
+        ? await leave(ctx, payload) ?? null
+        : await runWorkflow(ctx, (payload as WorkflowPayload).workflow, host),
+    );
     const outcome = await attemptOf(ctx).returned(result, () => result);
     end(fate ?? outcome);
   } catch (error) {
