@@ -9,6 +9,7 @@ import { type JobChange, type JobStep, withState } from "./step.ts";
 import { withChildNews } from "./waits/outbox.ts";
 import { whyUnseen, withUnreadLogged } from "./waits/signals.ts";
 import { isUndoing } from "./waits/state.ts";
+import { isWindingDown } from "./waits/winding_down.ts";
 import { whatIsLeft } from "./waits/key_signals.ts";
 
 /** Ends the job's hold, except at a rerun: after that, it takes an attempt to show that the hold is over. */
@@ -18,11 +19,13 @@ export function endHold(step: JobStep, { before }: JobChange): JobStep {
   return isStillHeld ? step : withState(step, released(step.state));
 }
 
-/** Tells the job's parent and children, also when it has undone its steps. */
+/** Tells the job's parent and children, also when it has undone its steps or wound down. */
 export function tellRelatives(step: JobStep, { before, context }: JobChange): JobStep {
   const job = step.state;
   const hasUndone = !job.purged && isUndoing(before) && !isUndoing(job);
-  return hasUndone || endsOrBeginsAgain(job, before) ? withChildNews(step, before, context) : step;
+  const isNews = hasUndone || isWindingDown(before) && !isWindingDown(job) ||
+    endsOrBeginsAgain(job, before);
+  return isNews ? withChildNews(step, before, context) : step;
 }
 
 /** Logs the signals that a job leaves unread at its end. */

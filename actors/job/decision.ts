@@ -14,7 +14,6 @@ import { dropEarlierRun, endHold, tellRelatives } from "./aftermath.ts";
 import { settleList } from "./collect/additions.ts";
 import { keepCancelTime } from "./deadlines/cancel_after.ts";
 import { explainDeadline, takeDeclaredDeadline } from "./deadlines/declared_deadline.ts";
-import { warnOfFreedKey } from "./freed_key.ts";
 import { withLogLines } from "./log_lines.ts";
 import type { JobMessage } from "./messages.ts";
 import { receive } from "./receive.ts";
@@ -29,7 +28,7 @@ import { warnOfReplayedOrder } from "./submitting/replayed_order.ts";
 import type { JobTerms } from "./terms.ts";
 import { parkOrRelease } from "./upfront.ts";
 import { decideSuccessor } from "./waits/key_signals.ts";
-import { BY_MAX_FAILURES, BY_PARENT } from "./waits/outbox.ts";
+import { BY_MAX_FAILURES, BY_PARENT, withRecheck } from "./waits/outbox.ts";
 import { keepPace } from "./waits/pace.ts";
 import { routed, withRoutedInserts } from "./worker_lanes.ts";
 
@@ -56,7 +55,6 @@ const STAGES: readonly Stage[] = [
   decideSuccessor,
   tellRelatives,
   keepPace,
-  warnOfFreedKey,
   // This replaces the journals to be dropped, so it comes before `discardChunks`, which adds to them.
   dropEarlierRun,
   discardChunks,
@@ -93,7 +91,7 @@ export function decide(
   if (outOfTurn !== undefined) return outOfTurn;
   const before = noteMissingPlace(stored, message, context, terms);
   let step = receive(before, message, context, terms);
-  if (step.state === before) return step; // (job.J2)
+  if (step.state === before) return withRecheck(step, message, context); // (job.J2)
   const change = { before, message, context };
   for (let at = 0; at < STAGES.length; at++) step = STAGES[at]!(step, change, terms);
   return withLogLines(step, change, terms);

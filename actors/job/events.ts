@@ -14,6 +14,7 @@ import { filtered } from "../../runtime/memory/short_lists.ts";
 import type { Draft } from "../../runtime/snapshot.ts";
 import type { JobState } from "./state.ts";
 import { type JobStep, withInserts } from "./step.ts";
+import { isWindingDown } from "./waits/winding_down.ts";
 
 /** One change of a job. */
 export interface JobEvent {
@@ -112,8 +113,9 @@ export function observersBy(
   ) => void,
 ): JobSubscriber {
   return {
-    ended: ({ id: jobId, after: { state, spec: { observer } } }) => {
-      if (observer === undefined) return;
+    ended: ({ id: jobId, after, after: { state, spec: { observer, uniqueKey } } }) => {
+      // A unique key hears of such a job when it has wound down (waits/outbox.ts).
+      if (observer === undefined || uniqueKey !== undefined && isWindingDown(after)) return;
       send(observer, { kind: "job-over", jobId, ...(state === "failed" && { failed: true }) });
     },
   };

@@ -39,6 +39,9 @@ export const jobFeature = {
       system,
       quotas,
       passOnSignals: (id) => passOnSignals(system, id, clock.wallMs()),
+      tellKey: (id, jobId) =>
+        system.signal({ kind: kindOfObserver(id), id }, { kind: "job-over", jobId }),
+      nowMs: () => clock.wallMs(),
     });
     host.outbox(news.route, NEWS_AWAKE_MAX);
     host.register({ behaviour: receiptBehaviour });

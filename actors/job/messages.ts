@@ -159,6 +159,8 @@ type JobOrder =
     readonly ends: readonly ChildEnd[];
     /** The time of each end that comes from the outbox. */
     readonly endedAtMs?: readonly number[];
+    /** Those of them that were winding down, and that a key waits for. */
+    readonly windingDown?: readonly ActorId[];
     /** The place that each of those children has left. */
     readonly places?: readonly (Place | undefined)[];
     /** Children that haven't ended, and whether each is being retried. */
@@ -166,6 +168,12 @@ type JobOrder =
   }
   /** The order of its fan-out, which has `maxFailures`. */
   | { readonly kind: "pace"; readonly pace: Pace }
+  /** These children are over, of those that the job had left at work by `version`. */
+  | {
+    readonly kind: "children-stopped";
+    readonly ids: readonly ActorId[];
+    readonly version: number;
+  }
   /** The payloads of a fan-out's items from number `created` on; `endsPage`: up to the last one of their page. */
   | {
     readonly kind: "fill";
@@ -364,6 +372,8 @@ export type JobReply =
       readonly nextMs: number;
     };
     /** To `children-ended` and `fill`. */
+    /** Some children that it has left may have stopped (waits/winding_down.ts). */
+    readonly hasLeftChildren?: true;
     readonly children?: {
       /** Not everything has fitted into one commit. */
       readonly again: boolean;

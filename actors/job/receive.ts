@@ -40,6 +40,7 @@ import { repairItems } from "./waits/repair.ts";
 import { dropSignals, receiveSignal } from "./waits/signals.ts";
 import { beginUndo, storeUndo } from "./waits/undo.ts";
 import { endSleep, reportWaits, resume, storeItems } from "./waits/waiting.ts";
+import { childrenStopped, withWindingChildren } from "./waits/winding_down.ts";
 
 /** The step that `message` itself makes, unless its sender may not ask this job. */
 export function receive(
@@ -89,7 +90,13 @@ export function receive(
     case "undo-next":
       return beginUndo(job, message, context);
     case "children-ended":
-      return childrenEnded(job, message, context);
+      return withWindingChildren(
+        childrenEnded(job, message, context),
+        { before: job, children: message.windingDown },
+        context,
+      );
+    case "children-stopped":
+      return childrenStopped(job, message);
     case "pace":
       return takePace(job, message.pace, context);
     case "fill":

@@ -193,6 +193,8 @@ export interface JobState {
   readonly submittedTraits?: readonly (Traits | null)[] | undefined;
   /** Its waits and its mailbox; absent: it has had neither waits nor signals. */
   readonly waits?: JobWaits;
+  /** The children that it no longer awaits, and that its key does (waits/winding_down.ts). It added the last in `version`. */
+  readonly leftChildren?: { readonly ids: readonly ActorId[]; readonly version: number };
   readonly keySignals?: KeySignals;
   /** Absent: no step of its run has emitted. */
   readonly stream?: JobStream;

@@ -8,8 +8,8 @@
  * released by its upfront flow.
  * One that has not joined, because it is older than the setting or has only now become due, does so instead of starting.
  *
- * Invariants: order.T1. A held job doesn't start. order.T2. A job keeps its turn until it ends or moves, through
- * retries and lost attempts. order.T3. Joining and leaving are committed with the job's change (outbox.OB1), and a
+ * Invariants: order.T1. A held job doesn't start. order.T2. A job keeps its turn until it moves, or has ended and wound down
+ * (waits.WD1), through retries and lost attempts. order.T3. Joining and leaving are committed with the job's change (outbox.OB1), and a
  * ticket that a job has given up never returns. order.T4. The jobs that one actor creates join in the order of their
  * creation, also across its commits: each entry is told after the one before. order.T5. A job leaves without an entry only
  * while its key still repeats its call: the last call, whose answer the key stores, ends that time.
@@ -41,6 +41,7 @@ import {
   withInserts,
   withState,
 } from "../job/step.ts";
+import { isWindingDown } from "../job/waits/winding_down.ts";
 import { entryId, leavingTicket, orderedKeyId, ticketOf } from "./ids.ts";
 import { type AddressedNews, draftOfNews } from "./outbox.ts";
 import type { Place } from "./page.ts";
@@ -93,8 +94,9 @@ export function isTooEarlyForPlace(job: JobState, nowMs: number): boolean {
 
 /** (order.T6) */
 function mayHavePlace(job: JobState): boolean {
+  if (job.finishedAtMs !== null) return job.turn !== undefined && isWindingDown(job);
   const keepsTurn = job.startedAtMs !== null && job.turn?.isHeld === false;
-  return job.finishedAtMs === null && (keepsTurn || !isBlockedBy(job, "parents"));
+  return keepsTurn || !isBlockedBy(job, "parents");
 }
 
 /** Tells whether the next job of its unique key waits for it. That one may have a place already, so this one takes none. */
@@ -119,6 +121,11 @@ export function takeTurn(
 ): JobStep {
   if (job.turn?.ticket !== ticket) return refused(job, "it no longer has that place");
   const turn = { ticket, isHeld: false };
+  if (job.finishedAtMs !== null) {
+    // It is winding down, so this is no event. Its key hears from an entry when it leaves.
+    const isKnown = !job.turn.isHeld && job.turn.watchedToMs === undefined;
+    return unchanged(isKnown ? job : { ...job, turn });
+  }
   if (!job.turn.isHeld) {
     // (order.T5)
     return callsAgain || nowMs >= (job.turn.watchedToMs ?? -Infinity)
@@ -266,7 +273,9 @@ function moved(
   const ticket = ticketOf(context.unique);
   const news: AddressedNews[] = [];
   // A held job is skipped when it is called.
-  if (job.turn?.isHeld === false && !isWatched(job, nowMs)) {
+  // That a job has wound down is no event, so nobody tells its key directly.
+  const hasWoundDown = job.finishedAtMs !== null;
+  if (job.turn?.isHeld === false && (hasWoundDown || !isWatched(job, nowMs))) {
     news.push({ key: keyIdOf(job.spec), leave: [id, job.turn.ticket] });
   }
   if (joins) news.push({ key: keyIdOf(step.state.spec), join: [[id, ticket]] });
@@ -274,9 +283,10 @@ function moved(
   const inserts = step.carries?.inserts ?? [];
   // Only an end can fill a commit. The key then learns of it directly, or by its own check.
   if (news.length === 0 || inserts.length >= ATOMIC_INSERTS_MAX) return next;
-  const terms = joins
-    ? { ticket, afterMs }
-    : { ticket: leavingTicket(id, job.turn!.ticket), afterMs: LEAVE_ANYWAY_AFTER_MS };
+  const terms = joins ? { ticket, afterMs } : {
+    ticket: leavingTicket(id, job.turn!.ticket),
+    afterMs: hasWoundDown ? 0 : LEAVE_ANYWAY_AFTER_MS,
+  };
   const entry = draftOfNews(news, { owner: id, nowMs, ...terms });
   return { ...next, carries: { ...next.carries, inserts: [...inserts, entry] } };
 }

@@ -10,7 +10,7 @@
  *
  * Invariants: unique.Q4. A job is admitted only in place of the holder that its submission has read. unique.Q5. The job
  * and its holding are one commit (design/atomic-inserts.md): after any crash both exist or neither. unique.Q6. A job that follows
- * another is released after that one's end, whichever nodes die.
+ * another is released when that one has ended and wound down, whichever nodes die.
  * unique.Q7. A finished job gets the key back before it is retried, for one of its versions, and that retry applies to no
  * other version. So the key is only given away once the job has a later one, even if the retry is slow or lost.
  * unique.Q8. A job with an id of its own lies in another shard, so unique.Q5 can't hold for it. The key is reserved, the job is
@@ -86,8 +86,6 @@ export type UniqueKeyMessage =
     readonly jobId: string;
     readonly over: boolean;
     readonly isDeleted?: boolean;
-    /** The key is remembered meanwhile, so that its next job can be warned. */
-    readonly isUndoing?: boolean;
     readonly startedAtMs?: number;
   }
   /** A job with the key has ended. */
@@ -294,7 +292,7 @@ function freed(state: UniqueKeyState, jobId: string, nowMs: number): UniqueKeySt
 /** An unneeded key (checks come after `keptToMs`) expires; until then another job may still be admitted. */
 function looked(
   state: UniqueKeyState,
-  { jobId, over, isDeleted, isUndoing, startedAtMs = -Infinity }: Extract<
+  { jobId, over, isDeleted, startedAtMs = -Infinity }: Extract<
     UniqueKeyMessage,
     { readonly kind: "looked" }
   >,
@@ -307,7 +305,7 @@ function looked(
   // The job may have been read before its retry.
   const isEarly = holder?.retriedVersion !== undefined &&
     nowMs < holder.dueAtMs + HOLDER_CHECK_EVERY_MS;
-  const isFree = over && !isUndoing && !isEarly && holder?.jobId === jobId &&
+  const isFree = over && !isEarly && holder?.jobId === jobId &&
     nowMs >= startedAtMs + Math.max(holder.everyMs ?? 0, KEPT_AFTER_START_MS);
   // A deleted job may have started a moment ago.
   const forgottenAtMs = nowMs + (isDeleted ? KEPT_AFTER_START_MS : 0);

@@ -17,6 +17,8 @@
  * has at most one job that has not started, and it is due `every` after the start of the one before, or later.
  * unique.Q9. A job that takes signals by its key holds that key until it has ended and passed them on. Nothing replaces,
  * displaces or follows it meanwhile. If it keeps them instead, the key goes only to a job that gets them.
+ * unique.Q11. A job that is being cancelled or is winding down absorbs no submission, whatever its `onConflict`: that
+ * gets a job of its own, which follows.
  * Not here: simultaneous submissions (behaviour.ts), reads and writes
  * (services/jobs/submit/deduplicated_submission.ts).
  * @module
@@ -27,7 +29,7 @@ import { unreachable } from "../../runtime/fault.ts";
 import { isUntouched } from "../job/start.ts";
 import type { JobState } from "../job/state.ts";
 import type { DedupRule } from "./spec.ts";
-import { isPassingOn } from "../job/waits/key_signal_state.ts";
+import { isPassingOn, owesSignals } from "../job/waits/key_signal_state.ts";
 
 /** How long the first job of a throttle is given to start before a later submission replaces it, ms. */
 export const THROTTLE_START_WAIT_MS = 500;
@@ -49,6 +51,8 @@ export interface KeyHolder {
   readonly keptToMs: number;
   /** The previous job of the key, until whose end it waits; absent: there was none, or it had ended. */
   readonly after?: string;
+  /** That job was stopping already, so signals by the key are for this one (unique.Q11). */
+  readonly followsStopping?: true;
   /** A throttle's period, ms: the key is remembered for so long after its job's start. */
   readonly everyMs?: number;
   /** Its job had ended, with this version, and got the key back for a manual retry (unique.Q7). */
@@ -76,6 +80,8 @@ export type HolderJob =
 export interface KeyLookup {
   readonly holder: KeyHolder | null;
   readonly job: HolderJob | null;
+  /** The job is being cancelled, or is winding down. */
+  readonly isStopping?: boolean;
 }
 
 /** The decision on a submission. */
@@ -86,6 +92,8 @@ export type DedupDecision =
   | { readonly kind: "merge"; readonly dueAtMs: number }
   /** The holder's job is about to start, with its own spec: decide again in a moment. */
   | { readonly kind: "wait" }
+  /** The holder's job is stopping, and may pass the key on to a successor: decide again in a moment (unique.Q9). */
+  | { readonly kind: "wait-for-end" }
   /** Nothing: the holder's job covers it. `extended`: the holder from now on. */
   | { readonly kind: "keep"; readonly extended?: KeyHolder }
   | { readonly kind: "refuse"; readonly why: string };
@@ -119,15 +127,33 @@ function unique(gate: Of<"unique">, found: KeyLookup, { nowMs, runAtMs }: Time):
   const holdsFailed = gate.ifFailed && job !== null && countsAsFailed(job) &&
     nowMs < (holder?.untilMs ?? 0);
   if (holder === null || job === null || !(holds(found, nowMs) || holdsFailed)) {
-    return { kind: "admit", holder: { dueAtMs: runAtMs, ...newWindow } };
+    return { kind: "admit", holder: { dueAtMs: runAtMs, ...newWindow, ...behind(found, nowMs) } };
   }
-  if (holder.takesSignals) return besideSignals(gate);
-  const isFollower = isBlockedBy(job, "unique-key") && holder.after !== undefined;
+  // What is left of a job that has ended, and holds its key for a window, is its outcome.
+  const isStopping = found.isStopping && (job.finishedAtMs === null || isPassingOn(job));
+  if (holder.takesSignals) {
+    return isStopping && gate.onConflict !== "reject"
+      ? { kind: "wait-for-end" }
+      : besideSignals(gate);
+  }
+  // A job that is replaced has new deadlines, so it is no longer stopping.
+  const isReplaced = isUntouched(job) && ["replace", "queue-one"].includes(gate.onConflict);
+  if (isStopping && !isReplaced) { // (unique.Q11)
+    return { kind: "admit", holder: { dueAtMs: runAtMs, ...newWindow, ...behind(found, nowMs) } };
+  }
+  const isFollower = isWaitingFollower(holder, job);
   // A handler that waits has done half of its work.
   const isSuspended = job.finishedAtMs === null && isBlockedBy(job, "waits");
-  if (gate.ifDelayed && !isFollower && !isSuspended && isDelayed(job, holder, nowMs)) {
+  const isDisplaced = gate.ifDelayed && !isSuspended && isDelayed(job, holder, nowMs);
+  // Only the key releases a follower, so it must not forget that one.
+  if (isDisplaced && isFollower && holder.followsStopping) {
+    return { kind: "merge", dueAtMs: runAtMs };
+  }
+  if (isDisplaced && !isFollower) {
     const window = gate.extend || gate.windowMs === null ? newWindow : windowTo(holder.untilMs);
-    return { kind: "admit", holder: { dueAtMs: runAtMs, ...window }, displaces: true };
+    // A job that waits for a retry may have children and undos.
+    const place = behind({ ...found, isStopping: job.waits !== undefined }, nowMs);
+    return { kind: "admit", holder: { dueAtMs: runAtMs, ...window, ...place }, displaces: true };
   }
   switch (
     (job.state === "running" || isSuspended || isFollower) && gate.ifRunning || gate.onConflict
@@ -154,6 +180,25 @@ function unique(gate: Of<"unique">, found: KeyLookup, { nowMs, runAtMs }: Time):
         holder: { dueAtMs: runAtMs, untilMs: null, keptToMs: nowMs, after: holder.jobId },
       };
   }
+}
+
+/** What makes the key's next job wait for a stopping one, unless that has outlasted its window (unique.Q11). */
+export function behind(
+  { holder, job, isStopping }: KeyLookup,
+  nowMs: number,
+): Pick<KeyHolder, "after" | "followsStopping"> {
+  if (holder === null || job === null) return {};
+  const { after } = holder;
+  // A job that was never released has done nothing, but the one before it is at work.
+  const isUnreleased = isWaitingFollower(holder, job) ||
+    job.startedAtMs === null && owesSignals(job);
+  if (after !== undefined && isUnreleased) return { after, followsStopping: true };
+  const isAwaited = isStopping && nowMs < (holder.untilMs ?? Infinity);
+  return isAwaited ? { after: holder.jobId, followsStopping: true } : {};
+}
+
+function isWaitingFollower({ after }: KeyHolder, job: HolderJob): boolean {
+  return after !== undefined && job.finishedAtMs === null && isBlockedBy(job, "unique-key");
 }
 
 /** (unique.Q9) */
@@ -187,10 +232,12 @@ function isDelayed(job: HolderJob, { dueAtMs }: KeyHolder, nowMs: number): boole
     isUntouched(job) && runAtMs === dueAtMs && runAtMs > createdAtMs;
 }
 
-/** A job that failed or was cancelled releases its key at once (unique.Q1). */
+/** A job that failed or was cancelled releases its key at once, though the next one may have to wait (unique.Q1). */
 export function holds({ holder, job }: KeyLookup, nowMs: number): boolean {
   if (holder === null || job === null) return false;
   if (isPassingOn(job)) return true; // (unique.Q9)
+  // Its window may end before it can start.
+  if (isWaitingFollower(holder, job)) return true;
   const { untilMs } = holder;
   if (untilMs !== null && nowMs >= untilMs) return false;
   return job.finishedAtMs === null || (untilMs !== null && job.state === "completed");

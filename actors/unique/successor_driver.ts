@@ -33,6 +33,7 @@ import {
   unreadByKey,
 } from "../job/waits/key_signal_state.ts";
 import { draftOfChildNews } from "../job/waits/outbox.ts";
+import { isWindingDown } from "../job/waits/winding_down.ts";
 import {
   decodeUniqueKey,
   readHolderOf,
@@ -41,7 +42,7 @@ import {
   type UniqueKeyMessage,
   type UniqueKeyReply,
 } from "./behaviour.ts";
-import { holderOfSignals } from "./dedup_rule.ts";
+import { behind, holderOfSignals } from "./dedup_rule.ts";
 
 type System = Pick<ActorSystem, "read" | "ref">;
 
@@ -153,7 +154,10 @@ async function admitSuccessor(
     .ask({
       kind: "admit",
       ...readHolderOf(holder),
-      holder: holderOfSignals(successor, { dueAtMs: spec.runAtMs, nowMs }),
+      holder: {
+        ...holderOfSignals(successor, { dueAtMs: spec.runAtMs, nowMs }),
+        ...behind({ holder, job, isStopping: isWindingDown(job) }, nowMs),
+      },
       spec,
       signals: {
         mailbox: unreadByKey(job),

@@ -13,7 +13,7 @@ import type { Snapshot } from "../../runtime/snapshot.ts";
 import { decodeJob, isOver } from "../job/codec.ts";
 import type { JobMessage, JobReply } from "../job/messages.ts";
 import { owesSignals } from "../job/waits/key_signal_state.ts";
-import { isUndoing } from "../job/waits/state.ts";
+import { isWindingDown } from "../job/waits/winding_down.ts";
 import type { UniqueKeyEffect, UniqueKeyMessage } from "./behaviour.ts";
 import { firstStartMs } from "./dedup_rule.ts";
 import { isNamedAfterKey, isOfKey } from "./names_driver.ts";
@@ -52,11 +52,10 @@ export function performUniqueKeys(
         return void readOwn(job, hash).then((found) => {
           const state = found && decodeJob(found);
           const startedAtMs = state && firstStartMs(state);
-          const over = isOver(found) && !(state && owesSignals(state)); // (unique.Q9)
+          const over = isOver(found) && !(state && (owesSignals(state) || isWindingDown(state))); // (unique.Q9)
           const started = typeof startedAtMs === "number" && { startedAtMs };
           const deleted = found === undefined && { isDeleted: true };
-          const undoing = state && isUndoing(state) && { isUndoing: true };
-          send(id, { kind: "looked", jobId, over, ...started, ...deleted, ...undoing });
+          send(id, { kind: "looked", jobId, over, ...started, ...deleted });
         }).catch(reportIfBug);
       case "watch":
         return sendToOwn({ kind: "observe", observer: id }, (settled) => {

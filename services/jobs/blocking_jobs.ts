@@ -1,32 +1,91 @@
 /**
- * Blocking jobs: which job the held jobs of ordered keys wait for.
+ * Blocking jobs: which job the jobs that wait for an ordered or unique key wait for. That is the key's previous job, or,
+ * once that has ended, its undo or child.
  * @module
  */
-import { isBlockedBy } from "../../actors/job/blockers.ts";
+import { blockersOf } from "../../actors/job/blockers.ts";
+import { ownJob } from "../../actors/job/ownership.ts";
+import { isUndoId } from "../../actors/job/submitting/child_ids.ts";
+import { readFirstAtWork } from "../../actors/job/waits/winding_down_driver.ts";
 import { decodeOrderedKey, ORDERED_KEY_KIND } from "../../actors/order/behaviour.ts";
 import { keyIdOf } from "../../actors/order/turns.ts";
+import { decodeUniqueKey, uniqueKeyId } from "../../actors/unique/behaviour.ts";
+import { label } from "../../actors/job/codec.ts";
+import { type ActorId, actorId } from "../../runtime/ids.ts";
+import type { Snapshot } from "../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { ifReadable } from "../../runtime/unreadable.ts";
+import { mapConcurrently } from "./concurrently.ts";
 import type { JobRecord } from "./requests.ts";
+import { uniqueHashOf } from "./submit/unique_ids.ts";
 
-/** `records`, at most a page of them, with the job that has the turn of each held one's key. One read, if any is held. */
+type System = Pick<ActorSystem, "read" | "readAll">;
+
+const ENDED = (["completed", "failed", "cancelled"] as const).map(label.state);
+
+/** `records`, at most a page of them, with the job that each one waits for. Two reads if any waits, unless that job has ended. */
 export async function withBlockingJobs(
-  system: Pick<ActorSystem, "readAll">,
+  system: System,
   records: readonly JobRecord[],
 ): Promise<readonly JobRecord[]> {
-  const keys = records.map(({ job }) => isBlockedBy(job, "turn") ? keyIdOf(job.spec) : undefined);
+  const keys = records.map(awaitedKeyOf);
   const wanted = [...new Set(keys)].filter((key) => key !== undefined);
   if (wanted.length === 0) return records;
-  const firsts = new Map((await system.readAll(wanted)).map((found) => [
-    found?.id,
-    found?.kind === ORDERED_KEY_KIND
-      ? ifReadable(() => decodeOrderedKey(found))?.front[0]?.[0]
-      : undefined,
-  ]));
+  const holders = new Map(
+    (await system.readAll(wanted)).map((key) => [key?.id, key && ifReadable(() => holderOf(key))]),
+  );
+  const atWork = await jobsAtWorkFor(
+    system,
+    [...new Set(holders.values())].flatMap((id) => id ?? []),
+  );
   return records.map((record, at) => {
-    const blockedBy = keys[at] && firsts.get(keys[at]);
-    if (blockedBy === undefined || blockedBy === record.id) return record;
-    const detail = `key "${record.job.spec.concurrencyKey}" is blocked by job ${blockedBy}`;
-    return { ...record, waiting: { reason: "key-order", detail, blockedBy } };
+    const holder = keys[at] && holders.get(keys[at]);
+    if (holder === undefined || holder === record.id) return record;
+    const { reason } = record.waiting!;
+    const key = reason === "key-order"
+      ? `key "${record.job.spec.concurrencyKey}"`
+      : "its unique key";
+    const blockedBy = atWork.get(holder) ?? holder;
+    const whose = blockedBy === holder
+      ? ""
+      : `, ${isUndoId(blockedBy) ? "an undo" : "a child"} of the ended job ${holder}`;
+    const detail = `${key} is blocked by job ${blockedBy}${whose}`;
+    return { ...record, waiting: { reason, detail, blockedBy } };
   });
+}
+
+/** The actor of the key that the record says its job waits for. */
+function awaitedKeyOf({ id, job, waiting }: JobRecord): ActorId | undefined {
+  const [blocker] = blockersOf(job);
+  if (blocker === "turn" && waiting?.reason === "key-order") return keyIdOf(job.spec);
+  if (blocker !== "unique-key" || waiting?.reason !== "concurrency-limit") return undefined;
+  const hash = uniqueHashOf(id, job.spec);
+  return hash === undefined ? undefined : uniqueKeyId(hash);
+}
+
+function holderOf(key: Snapshot): ActorId | undefined {
+  if (key.kind === ORDERED_KEY_KIND) return decodeOrderedKey(key).front[0]?.[0];
+  const after = decodeUniqueKey(key).holder?.after;
+  return after === undefined ? undefined : actorId(after);
+}
+
+/** For each of the jobs that is winding down, an unfinished undo or descendant. */
+async function jobsAtWorkFor(
+  system: System,
+  ids: readonly ActorId[],
+): Promise<Map<ActorId, ActorId>> {
+  const found = ids.length === 0 ? [] : await system.readAll(ids, { indexOnly: true });
+  const ended = found.flatMap((one) =>
+    one?.index.labels.some((text) => ENDED.includes(text)) ? one.id : []
+  );
+  const atWork = new Map<ActorId, ActorId>();
+  await mapConcurrently(ended, async (id) => {
+    let job = ownJob(await system.read(id), {});
+    while (job !== undefined && job.finishedAtMs !== null) {
+      const first = await readFirstAtWork(system, job);
+      if (first !== undefined) atWork.set(id, first.id);
+      job = first?.job;
+    }
+  });
+  return atWork;
 }

@@ -62,6 +62,7 @@ const RERUN_ADVICE = ", which were to run again. If one has failed or was cancel
 export function waitingOf(job: JobState, context: RecordContext): JobWaitReason | null {
   const { name, queue } = job.spec;
   const { nowMs, queues } = context;
+  if (job.finishedAtMs !== null) return null;
   const [blocker] = blockersOf(job);
   if (blocker === "parents") {
     const flow = job.spec.flowId ?? job.upfront!.flows.find(({ waits }) => waits)?.id;

@@ -12,6 +12,7 @@ import {
   KEEPS_SIGNALS,
   keepsSignals,
 } from "../../actors/job/waits/key_signal_state.ts";
+import { isWindingDown } from "../../actors/job/waits/winding_down.ts";
 import {
   draftOfUniqueKey,
   UNIQUE_KEY_KIND,
@@ -114,6 +115,9 @@ function whyTaken(
   const who = isOwn(job, onBehalfOf) ? `job ${snapshot.id}` : "a job in another namespace";
   if (job.finishedAtMs === null) {
     return `its unique key is held by ${who}: wait for that job to finish, or cancel it`;
+  }
+  if (isWindingDown(job)) {
+    return `its unique key is held by ${who}: wait for that job's undos and children to end`;
   }
   if (isPassingOn(job)) {
     return `its unique key is going to a new job with the unread signals of ${who}`;

@@ -25,11 +25,16 @@ for (const cause of ["a user", "its deadline"]) {
     const attempt = only(await worker.poll());
     if (cause === "a user") await ask("DELETE /jobs/unique?key=k");
     else await pass(2_001);
-    const refused = await until(send("POST /job", signal));
+    const refusing = send("POST /job", signal);
+    await pass(100);
+    const kept = send("POST /job", { name: "greet", unique: { key: "k", onConflict: "keep" } });
+    const refused = await until(refusing);
     assert.equal(refused.status, 503);
     assert.match(JSON.stringify(refused.body), /is being cancelled.*Send it again/);
-    const byId = await ask<{ warnings: string[] }>(`POST /job/${id}/signal/add`, {});
-    assert.match(byId.warnings.join(), /being cancelled, so only a retry/);
+    const byId = await until(send(`POST /job/${id}/signal/add`, {}));
+    assert.equal(byId.status, 409);
+    assert.match(JSON.stringify(byId.body), /being cancelled, so it takes no more signals/);
+    assert.equal((await until(kept)).status, 503);
 
     await pass(1_000);
     const waiting = send("POST /job", signal);

@@ -1,48 +1,93 @@
-/** What the next job of a key, or of a flow, gets while the job before it is ending. */
+/** What the next job of a key, or of a flow, gets while the job before it is stopping. */
 import assert from "node:assert/strict";
 import type { JobDefinition } from "../../mod.ts";
+import type { Job } from "../../sdk/typescript/client/api_types.ts";
 import { deadlineNode, sla, SPAN_MS } from "../support/deadline_node.ts";
 import { type Json, only } from "../support/protocol_node.ts";
 
-interface Answer {
-  readonly id: string;
-  readonly warnings?: readonly string[];
-}
+const MINUTE_MS = 60_000;
+const declined = () => Object.assign(new Error("declined"), { retryable: false });
+const path = (id: string) => `/job/${encodeURIComponent(id)}`;
 
-const HANDLERS: readonly JobDefinition<never>[] = [
-  { name: "release", run: (ctx) => ctx.sleep("10m") },
-  {
-    name: "undone",
-    sla,
-    async run(ctx) {
-      await ctx.step("hold", () => 1, { undo: "release" });
-      await ctx.waitFor("paid");
-    },
-  },
-  // Its child is run by a worker that the test plays.
-  { name: "caller", sla, run: (ctx) => ctx.call("greet", null) },
-  {
-    name: "impatient",
-    async run(ctx) {
-      await Promise.race([ctx.call("greet", null), ctx.sleep(SPAN_MS)]);
-    },
-  },
-  {
-    name: "impatient-actor",
-    async run(ctx) {
-      await ctx.waitFor("pick");
-      await Promise.race([ctx.call("greet", null), ctx.sleep(SPAN_MS)]);
-    },
-  },
-];
-
+/** A node with an ordered queue. A worker that the test plays runs the jobs of `greet`. */
 async function shop() {
-  const node = await deadlineNode(HANDLERS);
+  const seat = { of: null as string | null };
+  const handlers: readonly JobDefinition<never>[] = [
+    {
+      name: "book",
+      async run(ctx, { who, undo }: { who: string; undo?: Json }) {
+        await ctx.step("hold", () => void (seat.of = who), { undo: { name: "release", ...undo } });
+        if (who !== "ann") return;
+        await ctx.sleep(1_000);
+        throw declined();
+      },
+    },
+    {
+      name: "release",
+      async run(ctx) {
+        await ctx.sleep("2m");
+        seat.of = null;
+      },
+    },
+    {
+      name: "rebook",
+      async run(ctx) {
+        await ctx.step("submit", async () => {
+          const request = { name: "book", payload: { who: "bob" }, unique: { key: "k" } };
+          assert.equal((await node.send("POST /job", request)).status, 202);
+        });
+        await ctx.sleep(1_000);
+        seat.of = null;
+      },
+    },
+    { name: "caller", run: (ctx) => ctx.call("greet", null) },
+    { name: "racer", run: (ctx) => Promise.race([ctx.call("greet", null), ctx.sleep(SPAN_MS)]) },
+    { name: "racers-caller", run: (ctx) => ctx.call("racer", null) },
+    {
+      name: "fan-out",
+      run: (ctx) => Promise.race([ctx.callEach("greet", [1]), ctx.sleep(SPAN_MS)]).then(() => {}),
+    },
+    {
+      name: "looper",
+      async run(ctx, round: string | null) {
+        if (round === "last") return;
+        await Promise.race([ctx.call("greet", null), ctx.sleep(SPAN_MS)]);
+        return ctx.continueAsNew("last");
+      },
+    },
+    {
+      name: "detacher",
+      run: (ctx) => Promise.race([ctx.call("greet", null, { detached: true }), ctx.sleep(SPAN_MS)]),
+    },
+    {
+      name: "picker",
+      async run(ctx) {
+        if (await ctx.waitFor("pick") !== "race") return;
+        await Promise.race([ctx.call("greet", null), ctx.sleep(SPAN_MS)]);
+      },
+    },
+  ];
+  const node = await deadlineNode(handlers);
+  await node.ask("PUT /queue/default", { perKey: { ordered: true } });
+  const worker = node.workerOf("w", { leaseMs: MINUTE_MS });
+  const submit = (job: Json) => node.ask<Job>("POST /job", job);
   return {
     ...node,
-    submit: (job: Json) => node.ask<Answer>("POST /job", job),
-    logOf: async (id: string) =>
-      JSON.stringify(await node.ask(`GET /job/${encodeURIComponent(id)}/logs`)),
+    seat,
+    worker,
+    submit,
+    statusOf: async (line: string, body?: Json) => (await node.until(node.send(line, body))).status,
+    stateOf: async (id: string) => (await node.job(id)).state,
+    /** Submits a job, and lets it end while the worker has its descendant. */
+    async leaveChild(request: Json) {
+      const first = await submit(request);
+      await node.pass(1_000);
+      const attempt = only(await worker.poll());
+      if (request.name === "caller") await node.ask(`DELETE ${path(first.id)}`);
+      await node.pass(request.name === "caller" ? 100 : SPAN_MS);
+      const child = only((await node.all("name=greet")).map(({ id }) => id));
+      return { first, child, stop: () => worker.report(attempt, { kind: "cancelled" }) };
+    },
   };
 }
 
@@ -61,95 +106,155 @@ Deno.test("a parent that its deadline ends starts an early dependent, and one th
   assert.equal((await job("cancelled")).state, "scheduled");
 });
 
-for (const cause of ["a user", "its deadline"]) {
-  Deno.test(`keep warns of a job that ${cause} is cancelling`, async () => {
-    const { ask, pass, submit, workerOf } = await shop();
-    const request = { name: "greet", unique: { key: "k", onConflict: "keep" }, sla };
-    const { id } = await submit(request);
-    only(await workerOf("w", { leaseMs: 60_000 }).poll());
-    assert.equal((await submit(request)).warnings, undefined);
-    if (cause === "a user") await ask("DELETE /jobs/unique?key=k");
-    else await pass(SPAN_MS + 1);
-    const kept = await submit(request);
-    assert.equal(kept.id, id);
-    assert.match(only(kept.warnings ?? []), /is being cancelled.*submit it again/);
+const ORDERED = { concurrencyKey: "k" };
+const unique = (onConflict: string, more: Json = {}) => ({
+  unique: { key: "k", onConflict, ...more },
+});
+const KEYS: Record<string, Json> = {
+  ordered: ORDERED,
+  unique: unique("queue-one", { shared: true }),
+};
+
+const UNDO_CASES: Record<string, { key: Json; undo?: Json; next?: Json; isEarly?: true }> = {
+  "an ordered key": { key: ORDERED, isEarly: true },
+  "an ordered key that the undo names": { key: ORDERED, undo: ORDERED, isEarly: true },
+  "queue-one": { key: unique("queue-one"), isEarly: true },
+  "both keys": { key: { ...ORDERED, ...unique("keep") }, undo: ORDERED },
+  reject: { key: unique("reject") },
+  replace: { key: unique("replace") },
+  "a job with an id": { key: unique("keep"), next: { id: "next" } },
+  "a signal": { key: { unique: { key: "k" } }, next: { signal: { name: "pick" } } },
+};
+
+for (const [title, { key, undo, next: more, isEarly }] of Object.entries(UNDO_CASES)) {
+  Deno.test(`Ann's undo doesn't take Bob's seat: ${title}`, async () => {
+    const { all, job, pass, seat, submit } = await shop();
+    const ann = await submit({ name: "book", payload: { who: "ann", undo }, ...key });
+    await pass(isEarly ? 500 : 5_000);
+    const bob = await submit({ name: "book", payload: { who: "bob" }, ...key, ...more });
+    await pass(5_000);
+    const { id } = only(await all("name=release"));
+    const { waiting } = await job(bob.id);
+    assert.deepEqual([(await job(ann.id)).state, waiting?.blockedBy], ["failed", id]);
+    assert.ok(waiting?.detail.endsWith(`${id}, an undo of the ended job ${ann.id}`));
+    await pass(2 * MINUTE_MS);
+    const { state, startedAt } = await job(bob.id);
+    assert.deepEqual([state, seat.of], ["completed", "bob"]);
+    assert.ok(Date.parse(startedAt!) - Date.parse((await job(id)).finishedAt!) < 500);
   });
 }
 
-const SUBMISSIONS: Record<string, Json> = {
-  "a job": {},
-  "a job with an id": { id: "next" },
-  "a signal": { signal: { name: "pick" } },
-};
+Deno.test("an undo can submit its job's unique key again", async () => {
+  const { all, pass, seat, submit } = await shop();
+  const payload = { who: "ann", undo: { name: "rebook" } };
+  await submit({ name: "book", payload, unique: { key: "k" } });
+  await pass(5_000);
+  assert.equal(only(await all("name=rebook")).state, "completed");
+  assert.equal(seat.of, "bob");
+});
 
-for (const [what, more] of Object.entries(SUBMISSIONS)) {
-  Deno.test(`${what} is warned as long as the key's previous job is being undone`, async () => {
-    const { logOf, pass, submit } = await shop();
-    for (const key of ["early", "late"]) await submit({ name: "undone", unique: { key } });
-    await pass(8 * 60_000);
-    const early = await submit({ name: "waits", unique: { key: "early" }, ...more });
-    assert.match(only(early.warnings ?? []), /before that job's steps are undone/);
-    assert.match(await logOf(early.id), /before that job's steps are undone/);
-    await pass(3 * 60_000);
-    const late = await submit({ name: "waits", unique: { key: "late" }, ...more, id: undefined });
-    assert.equal(late.warnings, undefined);
+for (const [kind, key] of Object.entries(KEYS)) {
+  for (const name of ["caller", "racer", "racers-caller", "fan-out", "looper"]) {
+    Deno.test(`the next job of the ${kind} key waits for the child that a ${name} leaves`, async () => {
+      const { job, leaveChild, pass, stateOf, statusOf, submit } = await shop();
+      // It is kept for its key all the same.
+      const retention = { completed: 0, failed: 0 };
+      const { first, child, stop } = await leaveChild({ name, retention, ...key });
+      assert.notEqual((await job(first.id)).finishedAt, null);
+      const next = await submit({ name: "quick", ...key });
+      assert.equal(await statusOf(`POST ${path(first.id)}/purge`), 409);
+      await pass(2_000);
+      assert.equal((await job(next.id)).waiting?.blockedBy, child);
+      await stop();
+      await pass(500);
+      assert.equal(await stateOf(next.id), "completed");
+    });
+  }
+
+  Deno.test(`the ${kind} key doesn't wait for a detached child, or for one whose worker is lost`, async () => {
+    for (const name of ["detacher", "racer"]) {
+      const { leaveChild, pass, stateOf, submit } = await shop();
+      await leaveChild({ name, ...key });
+      const next = await submit({ name: "quick", ...key });
+      await pass(name === "racer" ? MINUTE_MS : 500);
+      assert.equal(await stateOf(next.id), "completed");
+    }
   });
 
-  for (const [end, name] of [["cancelled", "caller"], ["completed", "impatient"]]) {
-    Deno.test(`${what} is warned only while a child of the key's ${end} job runs`, async () => {
-      for (const hasStopped of [false, true]) {
-        const { pass, submit, workerOf } = await shop();
-        const worker = workerOf("w", { leaseMs: 60_000 });
-        await submit({ name, unique: { key: "k" } });
-        await pass(1_000);
-        const attempt = only(await worker.poll());
-        await pass(SPAN_MS + 2_000);
-        if (hasStopped) await worker.report(attempt, { kind: "cancelled" });
-        const { warnings = [] } = await submit({ name: "waits", unique: { key: "k" }, ...more });
-        assert.match(
-          warnings.join(),
-          hasStopped ? /^$/ : /before that job's children have stopped/,
-        );
-      }
+  Deno.test(`the ${kind} key waits for the child of a run before a retry from the start`, async () => {
+    const { ask, job, leaveChild, pass, stateOf, submit } = await shop();
+    const { first, child, stop } = await leaveChild({ name: "looper", ...key });
+    await ask(`POST ${path(first.id)}/retry`, { fromStart: true });
+    await pass(1_000);
+    const next = await submit({ name: "quick", ...key });
+    await pass(1_000);
+    assert.equal(await stateOf(first.id), "completed");
+    assert.equal((await job(next.id)).waiting?.blockedBy, child);
+    await stop();
+    await pass(500);
+    assert.equal(await stateOf(next.id), "completed");
+  });
+
+  Deno.test(`cancelling an undo frees the ${kind} key`, async () => {
+    const { ask, job, pass, stateOf, submit } = await shop();
+    await submit({ name: "book", payload: { who: "ann" }, ...key });
+    await pass(5_000);
+    const next = await submit({ name: "quick", ...key });
+    await ask(`DELETE ${path((await job(next.id)).waiting!.blockedBy!)}`);
+    await pass(500);
+    assert.equal(await stateOf(next.id), "completed");
+  });
+}
+
+Deno.test("a successor waits for the child that its predecessor leaves", async () => {
+  const { all, job, leaveChild, pass, stateOf, submit } = await shop();
+  const request = { name: "picker", unique: { key: "k" } };
+  const left = leaveChild({ ...request, signal: { name: "pick", body: "race" } });
+  void submit({ ...request, signal: { name: "pick", body: "tea" } });
+  const { first, child, stop } = await left;
+  const { id } = only((await all("name=picker")).filter(({ id }) => id !== first.id));
+  assert.equal((await job(id)).waiting?.blockedBy, child);
+  assert.equal((await submit({ ...request, signal: { name: "pick", body: "jam" } })).id, id);
+  await stop();
+  await pass(500);
+  assert.equal(await stateOf(id), "completed");
+});
+
+for (const cause of ["a user", "its deadline"]) {
+  for (const onConflict of ["keep", "reject", "replace"]) {
+    Deno.test(`${onConflict} creates a job behind one that ${cause} is cancelling`, async () => {
+      const { ask, job, pass, submit, worker } = await shop();
+      const request = { name: "greet", ...unique(onConflict), sla };
+      const { id } = await submit(request);
+      const attempt = only(await worker.poll());
+      if (cause === "a user") await ask("DELETE /jobs/unique?key=k");
+      else await pass(SPAN_MS + 1);
+      const next = await submit(request);
+      assert.deepEqual(await worker.poll(), []);
+      assert.equal((await job(next.id)).waiting?.blockedBy, id);
+      await worker.report(attempt, { kind: "cancelled" });
+      only(await worker.poll());
+      assert.equal((await job(next.id)).state, "running");
     });
   }
 }
 
-const KEYS: Record<string, Json> = {
-  ordered: { concurrencyKey: "k" },
-  unique: { unique: { key: "k", onConflict: "queue-one" } },
-};
+Deno.test("a waiting job keeps its unique key beyond its window, and its cancellation frees none", async () => {
+  const { ask, job, pass, statusOf, submit } = await shop();
+  const ann = await submit({ name: "book", payload: { who: "ann" }, ...unique("keep") });
+  await pass(5_000);
+  const request = { name: "quick", ...unique("keep", { window: "1s" }) };
+  const first = await submit(request);
+  await pass(2_000);
+  assert.equal((await submit(request)).id, first.id);
+  await ask(`DELETE ${path(first.id)}`);
+  assert.equal(await statusOf(`POST ${path(first.id)}/retry`, {}), 409);
+  const second = await submit(request);
+  assert.ok((await job(second.id)).waiting?.detail.endsWith(`of the ended job ${ann.id}`));
+});
 
-for (const [kind, key] of Object.entries(KEYS)) {
-  Deno.test(`a job says if the next of its ${kind} key starts before its undos or children end`, async () => {
-    const rests = {
-      undone: "its steps are undone",
-      caller: "its children have stopped",
-      impatient: "its children have stopped",
-      waits: "",
-    };
-    for (const [name, rest] of Object.entries(rests)) {
-      const { ask, job, linesOf, logOf, pass, submit } = await shop();
-      await ask("PUT /queue/default", { perKey: { ordered: true } });
-      const first = await submit({ name, ...name !== "impatient" && { sla }, ...key });
-      await pass(1_000);
-      const next = await submit({ name: "quick", ...key });
-      await pass(SPAN_MS + 5_000);
-      assert.equal((await job(next.id)).state, "completed");
-      const isLogged = (await logOf(first.id)).includes(`its ${kind} key can start before ${rest}`);
-      assert.deepEqual([isLogged, linesOf("job.key-freed").length], rest ? [true, 1] : [false, 0]);
-    }
-  });
-}
-
-Deno.test("a job says if its successor starts before its children end", async () => {
-  for (const signals of [1, 2]) {
-    const { logOf, pass, submit } = await shop();
-    const request = { name: "impatient-actor", unique: { key: "k" }, signal: { name: "pick" } };
-    const { id } = await submit(request);
-    if (signals === 2) await submit(request);
-    await pass(SPAN_MS + 5_000);
-    const isLogged = /unique key can start before its children have stopped/.test(await logOf(id));
-    assert.equal(isLogged, signals === 2);
-  }
+Deno.test("a job without a key can be purged while its child stops", async () => {
+  const { leaveChild, statusOf } = await shop();
+  const { first } = await leaveChild({ name: "caller" });
+  assert.equal(await statusOf(`POST ${path(first.id)}/purge`), 200);
 });

@@ -18,6 +18,7 @@ import type { JobState } from "../state.ts";
 import { indexingOf } from "../stored/indexing.ts";
 import { isUndoing } from "../waits/state.ts";
 import { isPassingOn, KEEPS_SIGNALS, keepsSignals, PASSING_ON } from "../waits/key_signal_state.ts";
+import { isWindingDown } from "../waits/winding_down.ts";
 
 /** `purge`: removes all data of the job, without any notification. */
 export function purge(job: JobState): JobStep {
@@ -32,6 +33,9 @@ export function purge(job: JobState): JobStep {
   if (keepsSignals(job)) return refused(job, `it ${KEEPS_SIGNALS}`);
   if (isUndoing(job)) {
     return refused(job, "its steps are being undone: delete it when that has ended");
+  }
+  if (isWindingDown(job)) { // (waits.WD1)
+    return refused(job, "a key waits for its children to stop: delete it when they have");
   }
   const spec = { ...SPEC_DEFAULTS, name: "purged", runAtMs: createdAtMs };
   const gone: JobState = { ...newJob(spec, createdAtMs), state, finishedAtMs, purged: true };

@@ -14,12 +14,15 @@ import type { RetryWish } from "../messages.ts";
 import { withBody } from "./respec.ts";
 import { type JobStep, refused, transitionTo, unchanged } from "../step.ts";
 import type { JobState } from "../state.ts";
+import { isWindingDown } from "../waits/winding_down.ts";
 
-/** `observe`: from now on that actor is notified when the job ends; refused if it has ended. An existing observer stays. */
+/** `observe`: from now on that actor is notified when the job ends; refused if it has ended and wound down. An existing observer stays. */
 export function observe(job: JobState, observer: ActorId, { nowMs }: ReducerContext): JobStep {
-  if (job.finishedAtMs !== null) return refused(job, `the job is already ${job.state}`);
+  const hasEnded = job.finishedAtMs !== null;
+  if (hasEnded && !isWindingDown(job)) return refused(job, `the job is already ${job.state}`);
   if (job.spec.observer !== undefined) return unchanged(job);
-  return withBody(transitionTo({ ...job, spec: { ...job.spec, observer } }, {}, { nowMs }));
+  const observed = { ...job, spec: { ...job.spec, observer } };
+  return withBody(hasEnded ? unchanged(observed) : transitionTo(observed, {}, { nowMs }));
 }
 
 /** `key-free`: a job that waited for its key is due, now or at its time. */

@@ -61,7 +61,7 @@ const ENDS: readonly AttemptEnd[] = ["ok", "error", "timeout", "lost", "cancelle
  * children escape its key · r returns in a row · o until when its ordered key watches it · u traits of submitted jobs ·
  * f status before an error · g first start · p postponements · Q forgiven ones · q cooldowns ·
  * M its time before its fan-out has put it off ·
- * G signals by its unique key (state.ts) ·
+ * G signals by its unique key (state.ts) · C the children that it has left at work [version, ids] ·
  * S its stream (stream/state.ts) · V version of its last event · K the place of its work [time, starts] ·
  * L is taken, and not read ·
  * D from when its sla.cancelAfter counts · E when the late items of its list expire.
@@ -125,6 +125,7 @@ function annotationsOf(job: JobState): Record<string, unknown> {
   if (job.forgivenPostponements !== undefined) notes.Q = job.forgivenPostponements;
   if (job.cooldowns !== undefined) notes.q = job.cooldowns;
   if (job.stream !== undefined) notes.S = job.stream;
+  if (job.leftChildren) notes.C = [job.leftChildren.version, ...job.leftChildren.ids];
   if (job.keySignals !== undefined) notes.G = job.keySignals;
   if (job.eventVersion !== undefined) notes.V = job.eventVersion;
   if (job.place !== undefined) notes.K = [job.place.atMs - birthMs, job.place.starts];
@@ -223,6 +224,7 @@ export function decodeHead(
   if (annotations.raw("p") !== undefined) job.postponements = annotations.number("p", 0);
   if (annotations.raw("Q") !== undefined) job.forgivenPostponements = annotations.number("Q", 0);
   if (annotations.raw("q") !== undefined) job.cooldowns = annotations.number("q", 0);
+  if (annotations.raw("C") !== undefined) job.leftChildren = decodeLeft(annotations.list("C"));
   if (annotations.raw("G") !== undefined) job.keySignals = readKeySignals(annotations.raw("G"));
   if (annotations.raw("S") !== undefined) job.stream = readStream(annotations.raw("S"));
   if (annotations.raw("V") !== undefined) job.eventVersion = annotations.number("V", 0);
@@ -235,6 +237,13 @@ export function decodeHead(
     job.submittedTraits = annotations.list("u").map(decodeTraits);
   }
   return job;
+}
+
+function decodeLeft([version, ...ids]: readonly unknown[]): NonNullable<JobState["leftChildren"]> {
+  if (typeof version === "number" && ids.every((id) => typeof id === "string")) {
+    return { ids: ids.map(actorId), version };
+  }
+  throw corrupt(WHAT, 'annotation "C" is not a list of children');
 }
 
 function decodeTail([lines, storedChars]: readonly unknown[]): JobState["tail"] {

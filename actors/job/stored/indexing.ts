@@ -21,7 +21,8 @@ import { keptPlaceOf, LABEL_KEPT_PLACE } from "../kept_place.ts";
 import { controlKindOfQueue, isCommandName, isRemoteControl } from "../../queue/own_traffic.ts";
 import type { JobSpec, NamedTexts } from "../spec.ts";
 import { JOB_STATES, type JobState, type JobStateName } from "../state.ts";
-import { isUndoing, NEVER_MS } from "../waits/state.ts";
+import { NEVER_MS } from "../waits/state.ts";
+import { isWindingDown } from "../waits/winding_down.ts";
 import { largeChars, largeInputChars } from "../value_limit.ts";
 import { isAwaiting, waitLabelsOf } from "./wait_labels.ts";
 import { owesSignals } from "../waits/key_signal_state.ts";
@@ -383,7 +384,7 @@ function wakeAtMs(job: JobState): number | null {
 
 function expireAtMs(job: JobState): number | null {
   const { state, finishedAtMs, spec } = job;
-  if (finishedAtMs === null || isUndoing(job) || owesSignals(job)) return null;
+  if (finishedAtMs === null || isWindingDown(job) || owesSignals(job)) return null;
   const { completedMs, failedMs } = spec.retention;
   return finishedAtMs + (state === "completed" ? completedMs : failedMs);
 }

@@ -19,6 +19,7 @@ import { isItem } from "../collect/list.ts";
 import type { JobSpec } from "../spec.ts";
 import { type JobChange, type JobStep, withState } from "../step.ts";
 import { childrenOf } from "../waits/outbox.ts";
+import { holdsKey, UNIQUE_TURN } from "../waits/winding_down.ts";
 import { isChildId } from "./child_ids.ts";
 import { relayJob, relayTaskOf } from "./relay.ts";
 
@@ -44,7 +45,7 @@ export function passOnKey(step: JobStep, change: JobChange, terms: KeyTerms): Jo
 interface Creator {
   readonly spec: JobSpec;
   readonly nowMs: number;
-  /** The ordered keys that wait for it after this commit: its own, and those of its callers. */
+  /** The keys that wait for it after this commit: its own, and those of its callers. */
   readonly turns: readonly string[];
 }
 
@@ -62,9 +63,14 @@ function withKeys(
 ): JobStep {
   const { spec: parent, keyWarning, finishedAtMs, waits } = step.state;
   const { concurrencyKey, callersTurns = [] } = parent;
-  if (concurrencyKey === null && callersTurns.length === 0) return step;
-  const keepsTurn = job.turn !== undefined && finishedAtMs === null;
-  const turns = keepsTurn ? [...callersTurns, turnOf(parent)] : callersTurns;
+  if (concurrencyKey === null && !holdsKey(job)) return step;
+  // What a job creates after its end are its undos, and its keys wait for those too.
+  const keepsKeys = finishedAtMs === null || job.finishedAtMs !== null;
+  const turns = [
+    ...callersTurns,
+    ...keepsKeys && job.turn !== undefined ? [turnOf(parent)] : [],
+    ...keepsKeys && parent.uniqueKey !== undefined ? [UNIQUE_TURN] : [],
+  ];
   const detached = new Set(childrenOf(waits).filter((one) => one.detached).map((one) => one.id));
   let warning: string | undefined;
   const inserts = step.carries!.inserts!.map((draft) =>

@@ -22,10 +22,12 @@ import { owesSignals } from "./key_signal_state.ts";
 import { isChildId, itemId } from "../submitting/child_ids.ts";
 import { draftOfEntry, type Outbox } from "../../outbox/outbox.ts";
 import { AT_ONCE } from "../../outbox/timing.ts";
+import type { JobMessage } from "../messages.ts";
 import { type JobState, LOG_STREAM, type Place } from "../state.ts";
-import { type JobStep, withInserts } from "../step.ts";
+import { type JobStep, withInserts, withState } from "../step.ts";
 import { largeChars, largeInputChars } from "../value_limit.ts";
 import { type ChildEnd, hasFailedBefore, isStopped, isUndoing, type JobWaits } from "./state.ts";
+import { isWindingDown, needsRecheck, withLeftChildren } from "./winding_down.ts";
 
 /** The `cancelledBy` of such a child. */
 export const BY_PARENT = "(parent job)";
@@ -44,12 +46,18 @@ export interface ChildNews {
   readonly ended?: {
     readonly parent: ActorId;
     readonly end: ChildEnd;
+    /** The child has left children at work, and a key of its callers waits for those. */
+    readonly isWindingDown?: true | undefined;
     readonly place?: Place | undefined;
   } | undefined;
   /** A fan-out's child whose attempt has failed or has got past an error, or that asks whether it may start (pace.ts). */
   readonly item?: { readonly parent: ActorId; readonly child: ActorId } | undefined;
-  /** A parent whose fan-outs may have room for more children, or that has steps to undo. */
+  /** A parent whose fan-outs may have room for more children, that has steps to undo, or whose children may have stopped. */
   readonly fill?: ActorId | undefined;
+  /** A job that has wound down, and the unique key whose next job waits for that. */
+  readonly over?: { readonly jobId: ActorId; readonly key: ActorId } | undefined;
+  /** A job that has been winding down for long (waits.WD3). */
+  readonly recheck?: ActorId | undefined;
   readonly cancel?: readonly ActorId[] | undefined;
   /** A parent with a fan-out that has just been stopped. */
   readonly revoke?: ActorId | undefined;
@@ -86,7 +94,7 @@ export function draftOfChildNews(
   return draftOfEntry(CHILD_OUTBOX, { id, content, nowMs });
 }
 
-/** `step`, which finishes the job `before` or its undos, runs it again or continues it, with what its parent and children have to hear. */
+/** `step`, which finishes the job `before`, its undos or its winding down, runs it again or continues it, with what its parent and children have to hear. */
 export function withChildNews(
   step: JobStep,
   before: JobState,
@@ -107,8 +115,14 @@ export function withChildNews(
     if (cancel.length > 0) news = { cancel }; // (waits.W11)
     if (owesSignals(job)) news = { ...news, passOn: id };
     if (isUndoing(job)) news = { ...news, fill: id }; // (waits.U2)
-    else if (parent !== undefined) {
-      news = { ...news, ended: { parent, end: endOf(id, job), place: job.place } }; // (waits.W10)
+    else if (parent !== undefined && (before.finishedAtMs === null || isUndoing(before))) {
+      const isAtWork = job.spec.callersTurns && (cancel.length > 0 || isWindingDown(job));
+      const ended = { parent, end: endOf(id, job), place: job.place };
+      news = { ...news, ended: isAtWork ? { ...ended, isWindingDown: true } : ended }; // (waits.W10)
+    } else if (parent !== undefined && job.spec.callersTurns) news = { ...news, fill: parent };
+    const { uniqueKey, observer: key } = job.spec;
+    if (isWindingDown(before) && !isWindingDown(job) && uniqueKey !== undefined && key) {
+      news = { ...news, over: { jobId: id, key } };
     }
   } else if (job.run !== before.run && waits?.fromStep === undefined) {
     const cancel = before.finishedAtMs === null ? attachedChildrenOf(before.waits) : [];
@@ -130,7 +144,9 @@ export function withChildNews(
     const hasChildren = waits.open.some(({ child }) => child !== undefined);
     if (hasChildren) news = { retry: { parent: id, children, keepsFailed }, fill: id }; // (waits.W12)
   }
-  const changed = waits === undefined ? step : { ...step, state: { ...job, waits } };
+  const left = withLeftChildren(job, news?.cancel ?? [], { nextVersion: version });
+  if (left.leftChildren !== undefined) news = { ...news, fill: id };
+  const changed = withState(step, waits === undefined ? left : { ...left, waits });
   if (news === undefined) return changed;
   // The retry of a child reads its parent, too.
   const readsLarge = news.retry
@@ -138,6 +154,18 @@ export function withChildNews(
     : news.cancel && hasLargeChild(before.waits);
   if (readsLarge) news = { ...news, readsLarge };
   return withInserts(changed, [draftOfChildNews({ from: id, nowMs, version }, news)]);
+}
+
+/** `step`, which changes nothing, with another check if `message` comes from somebody who waits for the job (waits.WD3). */
+export function withRecheck(
+  step: JobStep,
+  { kind }: JobMessage,
+  { id, nowMs, nextVersion: version }: ReducerContext,
+): JobStep {
+  const isAwaited = kind === "your-turn" || kind === "observe" || kind === "purge";
+  if (!isAwaited || step.reply?.kind === "missing" || !needsRecheck(step.state, nowMs)) return step;
+  const entry = draftOfChildNews({ from: id, nowMs, version }, { recheck: id });
+  return withInserts({ ...step, state: { ...step.state } }, [entry]);
 }
 
 /** The retries of many parents may be spread over a period, and their children wait as long. 0: they start at once. */

@@ -40,6 +40,8 @@ import { readItems, readRepairedItems } from "./repair_driver.ts";
 import { type ChildEnd, fanOutJournalsOf, isUndoing, type Vacancy } from "./state.ts";
 import { nextUndoOf } from "./undo.ts";
 import { readUndo } from "./undo_driver.ts";
+import { needsRecheck, undoersOf } from "./winding_down.ts";
+import { readFirstAtWork, readProgress } from "./winding_down_driver.ts";
 
 /** What one job is told. */
 type Item =
@@ -47,9 +49,11 @@ type Item =
     readonly kind: "ended";
     readonly end: ChildEnd;
     readonly atMs: number;
+    readonly isWindingDown: boolean;
     readonly place: Place | undefined;
   }
-  | { readonly kind: "fill" | "cancel" | "check" }
+  | { readonly kind: "fill" | "cancel" | "check" | "recheck" }
+  | { readonly kind: "over"; readonly key: ActorId }
   | { readonly kind: "revoke"; readonly stopLine: string | undefined }
   | { readonly kind: "item"; readonly child: ActorId }
   | { readonly kind: "pass-on" }
@@ -63,14 +67,19 @@ const CANCEL: JobMessage = { kind: "cancel", by: BY_PARENT };
 const REVOKE: JobMessage = { kind: "revoke", by: BY_MAX_FAILURES };
 
 export interface ChildNewsOptions {
-  readonly system: OutboxSystem & Pick<ActorSystem, "journal">;
+  readonly system: OutboxSystem & Pick<ActorSystem, "journal" | "readAll">;
   readonly quotas: FanOutQuotas;
   /** Creates the job's successor. Rejects if that has to be repeated. */
   readonly passOnSignals: (id: ActorId) => Promise<void>;
+  /** Tells a unique key that its job has wound down. The key also asks by itself, so this may be lost. */
+  readonly tellKey: (key: ActorId, jobId: ActorId) => void;
+  readonly nowMs: () => number;
 }
 
 export class ChildNewsDriver {
   readonly #options: ChildNewsOptions;
+  /** The children that may be about to be retried, once for each such call. They don't count as stopped. */
+  readonly #retrying = new Set<{ readonly id: ActorId }>();
   readonly route: OutboxRoute<ChildNews, Item> = {
     outbox: CHILD_OUTBOX,
     items: itemsOf,
@@ -88,6 +97,8 @@ export class ChildNewsDriver {
       else if (item.kind === "revoke") await this.#revokeChildren(id, item.stopLine);
       else if (item.kind === "retry") await this.#retry(id, item);
       else if (item.kind === "pass-on") await this.#options.passOnSignals(id);
+      else if (item.kind === "over") this.#options.tellKey(item.key, id);
+      else if (item.kind === "recheck") await this.#recheck(id);
       else if (item.kind === "drop") await this.#drop(id, item.streams);
     }
     if (items.some(({ kind }) => kind === "check")) {
@@ -96,11 +107,14 @@ export class ChildNewsDriver {
     const ends = items.flatMap((item) => item.kind === "ended" ? item.end : []);
     const endedAtMs = items.flatMap((item) => item.kind === "ended" ? item.atMs : []);
     const places = items.flatMap((item) => item.kind === "ended" ? [item.place] : []);
+    const windingDown = items.flatMap((item) =>
+      item.kind === "ended" && item.isWindingDown ? actorId(item.end.jobId) : []
+    );
     const mustFill = items.some(({ kind }) => kind === "fill");
     const children = items.flatMap((item) => item.kind === "item" ? [item.child] : []);
     if (children.length > 0) await this.#tellRetries(id, new Set(children));
     if (ends.length > 0 || mustFill) {
-      await this.#tellParent(id, ends, { mustFill, endedAtMs, places });
+      await this.#tellParent(id, ends, { mustFill, endedAtMs, windingDown, places });
     }
   }
 
@@ -146,21 +160,55 @@ export class ChildNewsDriver {
     }
   }
 
+  /** Takes the children that have stopped off the job's list. That waits for its undos, which wait for them anyway. */
+  async #checkLeftChildren(id: ActorId): Promise<void> {
+    const job = await this.#read(id);
+    if (job?.leftChildren === undefined || isUndoing(job)) return;
+    const { ids, version } = job.leftChildren;
+    if (this.#retrying.values().some((child) => ids.includes(child.id))) {
+      throw new Error("a child is being retried");
+    }
+    const { over } = await readProgress(this.#options.system, ids);
+    if (over.length > 0) await this.#send(id, { kind: "children-stopped", ids: over, version });
+  }
+
+  /** Makes up for news that will never come, from the jobs that this one waits for and then for itself (waits.WD3). */
+  async #recheck(id: ActorId): Promise<void> {
+    const job = await this.#read(id);
+    if (job === undefined || !needsRecheck(job, this.#options.nowMs())) return;
+    const first = await readFirstAtWork(this.#options.system, job);
+    if (first !== undefined) await this.#recheck(first.id);
+    const lost: ChildEnd[] = [];
+    for (const jobId of undoersOf(job)) {
+      if (await this.#read(jobId) !== undefined) continue;
+      lost.push({ jobId, state: "cancelled", error: cancelledError(jobId, "deleted") });
+    }
+    await this.#tellParent(id, lost);
+  }
+
+  async #retry(id: ActorId, terms: ChildRetry): Promise<void> {
+    const child = { id };
+    this.#retrying.add(child);
+    await this.#retryIfAwaited(id, terms).finally(() => this.#retrying.delete(child));
+  }
+
   /**
    * Entries are told in any order: the parent may have ended again, or continued as new, and its cancellation have come
    * before this retry.
    */
-  async #retry(id: ActorId, { parent: parentId, keepsFailed }: ChildRetry): Promise<void> {
+  async #retryIfAwaited(id: ActorId, { parent: parentId, keepsFailed }: ChildRetry): Promise<void> {
     const [child, before] = await Promise.all([this.#read(id), this.#read(parentId)]);
     const awaited = childrenOf(before?.waits).find((one) => one.id === id);
     if (awaited === undefined) return;
     if (child && (staysFinished(child, awaited) || keepsFailed && countsAsFailed(child))) { // (waits.W12)
-      return await this.#tellParent(parentId, [endOf(id, child)]);
+      return await this.#tellParent(parentId, [endOf(id, child)], { isRetry: true });
     }
     const isUnstarted = child?.state === "cancelled" && child.startedAtMs === null;
     if (isUnstarted && childrenToSkipOf(before?.waits).includes(id)) { // (waits.MF1)
-      return await this.#tellParent(parentId, [skippedEndOf(id, child)]);
+      return await this.#tellParent(parentId, [skippedEndOf(id, child)], { isRetry: true });
     }
+    // The parent's key may have gone to its next job.
+    if (before!.finishedAtMs !== null && !isUndoing(before!) && !awaited.detached) return;
     const atMs = childRetryTimeOf(before);
     const reply = await this.#send(id, {
       kind: "retry",
@@ -177,11 +225,13 @@ export class ChildNewsDriver {
         state: "failed",
         error,
         ...child && keysAfterDeletionOf(child),
-      }]);
+      }], { isRetry: true });
     }
     if (reply === undefined || reply.kind === "missing") {
       const error = cancelledError(id, "deleted");
-      return await this.#tellParent(parentId, [{ jobId: id, state: "cancelled", error }]);
+      return await this.#tellParent(parentId, [{ jobId: id, state: "cancelled", error }], {
+        isRetry: true,
+      });
     }
     const parent = await this.#read(parentId);
     const hasEnded = parent?.finishedAtMs !== null || parent.run !== before?.run;
@@ -200,22 +250,28 @@ export class ChildNewsDriver {
     {
       mustFill = false,
       retries = [] as readonly (readonly [ActorId, boolean])[],
+      /** The child is among those being retried, so no check could pass. Its own news has brought one. */
+      isRetry = false,
       endedAtMs = [] as readonly number[],
+      windingDown = [] as readonly ActorId[],
       places = [] as readonly (Place | undefined)[],
     } = {},
   ): Promise<void> {
+    let hasLeftChildren = false;
     const ask = async (message: JobMessage) => {
       const reply = await this.#send(id, message);
+      hasLeftChildren ||= reply?.kind === "done" && reply.hasLeftChildren === true;
       const next = reply?.kind === "done" ? reply.children : undefined;
       if (next?.paces) await this.#pace(id);
       return next;
     };
-    let next = await ask({ kind: "children-ended", ends, endedAtMs, places, retries });
+    let next = await ask({ kind: "children-ended", ends, endedAtMs, windingDown, places, retries });
     await Promise.all(
       (next?.toRetry ?? []).map((child) => this.#retry(actorId(child), { parent: id })),
     );
     while (next?.again) next = await ask({ kind: "children-ended", ends, endedAtMs, places });
     if (next?.undoes) await this.#undoNext(id);
+    if (hasLeftChildren && !isRetry) await this.#checkLeftChildren(id);
     while (next?.vacancy) {
       const items = await this.#nextItems(id, next.vacancy);
       if (items === undefined && (mustFill || next.vacancy.isIdle)) {
@@ -303,10 +359,11 @@ function staysFinished(child: JobState, { detached }: { detached?: true | undefi
 }
 
 function itemsOf(
-  { ended, item, fill, cancel = [], revoke, stopLine, retry, drop, check = [], passOn, readsLarge }:
-    ChildNews,
+  news: ChildNews,
   { atMs }: { readonly atMs: number },
 ): readonly OutboxItem<Item>[] {
+  const { ended, fill, cancel = [], revoke, stopLine, retry, drop, check = [], passOn } = news;
+  const { item, over, recheck, readsLarge } = news;
   const size = readsLarge && { isLarge: true };
   const items: OutboxItem<Item>[] = cancel.map((to) => ({ to, item: { kind: "cancel" }, ...size }));
   if (retry) {
@@ -318,12 +375,20 @@ function itemsOf(
   if (ended) {
     items.push({
       to: ended.parent,
-      item: { kind: "ended", end: ended.end, atMs, place: ended.place },
+      item: {
+        kind: "ended",
+        end: ended.end,
+        atMs,
+        isWindingDown: ended.isWindingDown === true,
+        place: ended.place,
+      },
     });
   }
   if (item) items.push({ to: item.parent, item: { kind: "item", child: item.child } });
   if (revoke) items.push({ to: revoke, item: { kind: "revoke", stopLine }, ...size });
   if (fill) items.push({ to: fill, item: { kind: "fill" } });
+  if (over) items.push({ to: over.jobId, item: { kind: "over", key: over.key } });
+  if (recheck) items.push({ to: recheck, item: { kind: "recheck" } });
   if (passOn) items.push({ to: passOn, item: { kind: "pass-on" } });
   if (drop) {
     items.push({ to: drop.parent, item: { kind: "drop", streams: fanOutJournalsOf(drop) } });

@@ -29,6 +29,7 @@ async function messagesOfRetry(
   const told = Promise.withResolvers<void>();
   const system: ChildNewsOptions["system"] = {
     create: () => assert.fail("nothing is created"),
+    readAll: () => assert.fail("no list of children is checked"),
     journal: () => assert.fail("no journal is read"),
     read: (id) => Promise.resolve(id === PARENT ? parent() : undefined),
     router: {
@@ -40,7 +41,13 @@ async function messagesOfRetry(
     },
   };
   const driver = new OutboxDriver(
-    new ChildNewsDriver({ system, quotas: NO_QUOTAS, passOnSignals: () => Promise.resolve() })
+    new ChildNewsDriver({
+      system,
+      quotas: NO_QUOTAS,
+      passOnSignals: () => Promise.resolve(),
+      tellKey() {},
+      nowMs: () => 0,
+    })
       .route,
     {
       clock: { after: () => assert.fail("no timer is needed") },
@@ -54,10 +61,11 @@ async function messagesOfRetry(
   return kinds;
 }
 
-Deno.test("a retry that reaches a child after its parent has ended again is undone", async () => {
+Deno.test("a retry that reaches a child after its parent has ended again is dropped or undone", async () => {
   const cancelled = { state: "cancelled", finishedAtMs: 5 } as const;
   assert.deepEqual(await messagesOfRetry({}), ["retry"]);
-  assert.deepEqual(await messagesOfRetry(cancelled), ["retry", "cancel"]);
+  assert.deepEqual(await messagesOfRetry(cancelled), []);
+  assert.deepEqual(await messagesOfRetry({}, { later: cancelled }), ["retry", "cancel"]);
   assert.deepEqual(await messagesOfRetry(cancelled, { detached: true }), ["retry"]);
 });
 

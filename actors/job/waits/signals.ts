@@ -27,7 +27,6 @@ const PASSED_ON_FACTOR = 4;
 const NAMES_LOGGED_MAX = 10;
 const HALF_FULL = "the job's mailbox is more than half full of signals that its handler hasn't " +
   `taken, and a full one refuses signals. Its timeline lists them. ${DROP_ADVICE}`;
-const BEING_CANCELLED = "the job is being cancelled, so only a retry of it would get the signal";
 
 export function receiveSignal(
   job: JobState,
@@ -48,6 +47,9 @@ export function receiveSignal(
   if (job.finishedAtMs !== null) {
     return refused(job, `the job is already ${job.state}, so it takes no more signals`);
   }
+  if (isBeingCancelled(job, nowMs)) {
+    return refused(job, "the job is being cancelled, so it takes no more signals");
+  }
   const signal: Signal = {
     name,
     body,
@@ -56,9 +58,7 @@ export function receiveSignal(
     strict: true,
   };
   const stale = whyStale(signal, change.waits);
-  const notTaken = isBeingCancelled(job, nowMs)
-    ? BEING_CANCELLED
-    : stale ?? whyNotTaken(signal, change.waits);
+  const notTaken = stale ?? whyNotTaken(signal, change.waits);
   const isUnsure = notTaken === undefined && mayBeForgotten(signal, change.waits);
   change.warnOnce(() => stale);
   if (entry !== undefined) change.set({ keys: [...keys, entry] });

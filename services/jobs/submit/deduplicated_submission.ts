@@ -16,6 +16,8 @@ import type { DedupRule } from "../../../actors/unique/spec.ts";
 import { delay } from "../../../runtime/async.ts";
 import { isOvertaken } from "../../../actors/job/call_order.ts";
 import { decodeJob, JOB_KIND, newJob } from "../../../actors/job/codec.ts";
+import { isBeingCancelled } from "../../../actors/job/deadlines/being_cancelled.ts";
+import { isWindingDown } from "../../../actors/job/waits/winding_down.ts";
 import type { JobMessage, JobReply } from "../../../actors/job/messages.ts";
 import type { JobSpec } from "../../../actors/job/spec.ts";
 import { type FirstSignals, withFirstSignals } from "../../../actors/job/waits/key_signal_state.ts";
@@ -26,7 +28,7 @@ import { Fault, unreachable } from "../../../runtime/fault.ts";
 import { type ActorId, actorId } from "../../../runtime/ids.ts";
 import { WRITES_PENDING_MAX } from "../../../runtime/limits.ts";
 import { jobChangeOf } from "../../events/buffered_feed.ts";
-import { logInJob } from "../job_log.ts";
+import { Refused } from "../../refused.ts";
 import type { JobRecord } from "../requests.ts";
 import type { SubmitOutcome, TokenTry } from "../service.ts";
 import { recordOf, recordOfState } from "../record.ts";
@@ -41,7 +43,6 @@ import {
   outcomeOfOtherTry,
 } from "./earlier_try.ts";
 import { deleteDisplaced } from "./displaced_job.ts";
-import { whyKeptInVain, whyOverlapping } from "./ending_holder.ts";
 import { refusalForKeptSignals } from "./kept_signals.ts";
 import { KeyReader } from "./key_reader.ts";
 import {
@@ -59,6 +60,8 @@ import { isNamedAfterKey, sharedKeyHash } from "../../../actors/unique/names_dri
 const TRIES_MAX = 50;
 /** How often a submission looks whether the first job of its throttle has started, ms. */
 const STARTING_PAUSE_MS = 20;
+const STOPPING = "no job was created, because the job that gets signals by this unique key is " +
+  "being cancelled and hasn't stopped yet. Submit it again";
 
 /** For each node. They read before they write, so the limit of queued writes alone would refuse them too late. */
 const underWay = new WeakMap<SubmissionDeps["system"], number>();
@@ -109,11 +112,12 @@ async function submitUntilDecided(
     const found = await readSharedKey(deps, gated, keys.read(gated));
     const outcome = found === "busy" ? found : await trySubmit(deps, gated, found);
     if (outcome === "outrun") tries++;
-    else if (outcome !== "busy" && outcome !== "starting") return outcome;
+    else if (typeof outcome !== "string") return outcome;
     else {
-      const pauseMs = outcome === "busy" ? BUSY_PAUSE_MS : STARTING_PAUSE_MS;
+      const pauseMs = outcome === "starting" ? STARTING_PAUSE_MS : BUSY_PAUSE_MS;
       await delay(pauseMs, { clock: deps.clock });
       waitedMs += pauseMs;
+      if (outcome === "stopping" && waitedMs >= BUSY_MS_MAX) throw new Refused("busy", STOPPING, 1);
     }
   }
   throw new Fault("job.submit", "overloaded", {
@@ -132,9 +136,9 @@ export function withKeyRetention(spec: JobSpec, gate: DedupRule): JobSpec {
 
 /**
  * What a look leads to. `outrun`: another one was faster; `busy`: nobody took it; `starting`: the holder's job
- * is about to start. Each means: look again.
+ * is about to start; `stopping`: it is about to end. Each means: look again.
  */
-type SubmitAttempt = SubmitOutcome | "outrun" | "busy" | "starting";
+type SubmitAttempt = SubmitOutcome | "outrun" | "busy" | "starting" | "stopping";
 
 /** What follows from one look. */
 async function trySubmit(
@@ -145,9 +149,10 @@ async function trySubmit(
   const { gate, spec, hash, onBehalfOf, own, tried } = gated;
   const job = found.job === null ? null : decodeJob(found.job);
   const nowMs = deps.clock.wallMs();
+  const isStopping = job !== null && (isBeingCancelled(job, nowMs) || isWindingDown(job));
   const decided: DedupDecision = job !== null && isOvertaken(spec, job.spec)
     ? { kind: "keep" }
-    : decide(gate, { holder: found.holder, job }, { nowMs, runAtMs: spec.runAtMs });
+    : decide(gate, { holder: found.holder, job, isStopping }, { nowMs, runAtMs: spec.runAtMs });
   // A paused job is not about to start.
   const verdict: DedupDecision = decided.kind === "wait" && job !== null && found.holder !== null &&
       (deps.queues.isPaused(job.spec.queue) || deps.queues.pauses.over(job.spec))
@@ -177,17 +182,15 @@ async function trySubmit(
       if (verdict.displaces) {
         await deleteDisplaced(deps, { id: found.job!.id, job: job!, onBehalfOf }); // (submit.DJ1)
       }
-      if (gate.mode !== "unique" || job === null || job.finishedAtMs === null) return outcome;
-      const warning = await whyOverlapping(deps, found.job);
-      if (warning === undefined) return outcome;
-      await logInJob(deps, outcome.record.id, warning);
-      return { ...outcome, warning };
+      return outcome;
     }
     case "merge":
       if (job !== null) await reserveChange(deps.quotas, { before: job.spec, after: spec });
       return await merge(deps, gated, { found, dueAtMs: verdict.dueAtMs });
     case "wait":
       return "starting";
+    case "wait-for-end":
+      return "stopping";
     case "keep": {
       if (verdict.extended) {
         const message = { kind: "readmit", ...found.read, holder: verdict.extended } as const;
@@ -197,8 +200,7 @@ async function trySubmit(
       }
       const record = found.job && recordOf(found.job, { nowMs, queues: deps.queues });
       if (!record) return "outrun";
-      const warning = gate.mode === "unique" && job && whyKeptInVain(job, nowMs);
-      return { kind: "kept", record, ...warning && { warning } };
+      return { kind: "kept", record };
     }
     case "refuse":
       return { kind: "key-held", id: found.holder?.jobId ?? "", why: verdict.why };

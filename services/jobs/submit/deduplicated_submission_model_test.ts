@@ -197,16 +197,22 @@ const RUNS = { numRuns: 300 };
 /** Effects of gatekeepers, among those of jobs. */
 const KEEPERS: ReadonlySet<string> = new Set(["look", "watch", "free"]);
 
-Deno.test("a unique key never has two jobs that are not over, and is free when there is none (unique.Q1)", async () => {
+Deno.test("a unique key has one job, and a second only behind one that is stopping (unique.Q1, unique.Q11)", async () => {
   const conflicts = fc.constantFrom("reject" as const, "keep" as const, "replace" as const);
   await fc.assert(
     fc.property(conflicts, actions, async (onConflict, list) => {
       const world = new World({ mode: "unique", key: "k", windowMs: null, onConflict });
       for (const action of list) {
-        const wasFree = (await world.jobs()).every(([, job]) => job.finishedAtMs !== null);
+        const holds = ([, job]: readonly [string, JobState]) =>
+          job.finishedAtMs === null && !job.running?.cancelling;
+        const wasFree = !(await world.jobs()).some(holds);
         const outcomes = await world.act(action);
-        const open = (await world.jobs()).filter(([, job]) => job.finishedAtMs === null);
+        await world.tellEnds();
+        const jobs = await world.jobs();
+        const open = jobs.filter(holds);
         assert.ok(open.length <= 1, `${open.length} jobs of one key`);
+        const isStopping = jobs.some(([, job]) => job.running?.cancelling);
+        assert.ok(open.every(([, job]) => (job.waiting === "key") === isStopping));
         if (action.kind !== "submit") continue;
         const accepted = outcomes.filter(({ outcome }) => outcome.kind === "accepted");
         assert.equal(accepted.length, wasFree ? 1 : 0);
@@ -262,11 +268,12 @@ Deno.test("a window's jobs are accepted a window apart, unless the one before fa
         const before = new Map(await world.jobs());
         const known = world.accepted.length;
         const outcomes = await world.act(action);
+        await world.tellEnds();
         const last = world.accepted[known - 1];
         const nowMs = world.system.nowMs;
-        const state = last && before.get(last.id)?.state;
-        const isHeld = last !== undefined && nowMs < last.atMs + windowMs && state !== "failed" &&
-          state !== "cancelled";
+        const { state, running, waiting } = last && before.get(last.id) || {};
+        const isHeld = last !== undefined && (nowMs < last.atMs + windowMs || waiting === "key") &&
+          state !== "failed" && state !== "cancelled" && !running?.cancelling;
         const made = world.accepted.length - known;
         assert.equal(made, outcomes.length > 0 && !isHeld ? 1 : 0);
       }

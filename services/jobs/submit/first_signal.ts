@@ -20,7 +20,6 @@ import { LOAD_IDS_MAX } from "../../../runtime/limits.ts";
 import type { Snapshot } from "../../../runtime/snapshot.ts";
 import { logInJob } from "../job_log.ts";
 import type { JobRecord } from "../requests.ts";
-import { whyOverlapping } from "./ending_holder.ts";
 import { keepsOrder } from "./list_order.ts";
 import type { SubmissionDeps } from "./needs.ts";
 import { storedKey } from "./shared_key.ts";
@@ -29,8 +28,7 @@ import { keyWithin, shownUniqueKey } from "./unique_ids.ts";
 const FINISHED: readonly string[] = ["completed", "failed", "cancelled"];
 
 /**
- * The field `warning` of the signal's outcome, which the job's log gets too. `asked` is the job of its submission, and
- * `previous` the one that had the key before a new job.
+ * The field `warning` of the signal's outcome, which the job's log gets too. `asked` is the job of its submission.
  */
 export async function firstSignalWarning(
   deps: SubmissionDeps,
@@ -38,12 +36,11 @@ export async function firstSignalWarning(
     readonly record: JobRecord;
     readonly warning?: string;
   },
-  { asked, previous }: { readonly asked: JobSpec; readonly previous: Snapshot | null },
+  asked: JobSpec,
 ): Promise<{ warning?: string }> {
   const twin = await twinOf(deps, asked).catch(reportIfBug); // The signal is durable.
   const texts = [
     other,
-    await whyOverlapping(deps, previous),
     keepsOrder(deps, spec) && whyBlocking(spec),
     twin !== undefined && whyTwo(twin, { spec, asked }),
   ];

@@ -27,7 +27,13 @@ import { encodeBody } from "../../../actors/job/stored/body.ts";
 import { SUBMITTED_ACTORS_MAX } from "../../../actors/job/submitting/submission.ts";
 import { isPassingOn, withFirstSignals } from "../../../actors/job/waits/key_signal_state.ts";
 import { fillOf, MAILBOX_CHARS_MAX, whyFull } from "../../../actors/job/waits/signals.ts";
-import { holderOfSignals, holds, type KeyHolder } from "../../../actors/unique/dedup_rule.ts";
+import { isWindingDown } from "../../../actors/job/waits/winding_down.ts";
+import {
+  behind,
+  holderOfSignals,
+  holds,
+  type KeyHolder,
+} from "../../../actors/unique/dedup_rule.ts";
 import { isNamedAfterKey, sharedKeyHash } from "../../../actors/unique/names_driver.ts";
 import type { KeySignal, SignalRule } from "../../../actors/unique/spec.ts";
 import { bequestOf, passOnSignals } from "../../../actors/unique/successor_driver.ts";
@@ -273,13 +279,19 @@ class SignalsOfKey implements Rounds {
       submission,
       submittedAtMs: nowMs,
     };
+    const previous = found.job && decodeJob(found.job);
+    const isStopping = previous !== null && isWindingDown(previous);
+    const holder = {
+      ...holderOfSignals(jobId, { dueAtMs: spec.runAtMs, nowMs }),
+      ...behind({ holder: found.holder, job: previous, isStopping }, nowMs),
+    };
     const asked = await createWithinQuota(deps.quotas, {
       jobs: [{ ...spec, payload: spec.payload + request.signal.body }],
       create: async () => {
         const asked = await askForKey(deps, { hash: this.hash, found }, {
           kind: "admit",
           ...found.read,
-          holder: holderOfSignals(jobId, { dueAtMs: spec.runAtMs, nowMs }),
+          holder,
           spec,
           signals: { mailbox, keySignals },
           hasNewId: true,
@@ -293,21 +305,24 @@ class SignalsOfKey implements Rounds {
     });
     if (asked === "outrun") return;
     if (typeof asked === "string") return unreplied(asked);
-    const job = withFirstSignals(newJob(spec, asked.atMs), { mailbox, keySignals });
+    const waiting = holder.after !== undefined && { waiting: "key" } as const;
+    const job = withFirstSignals({ ...newJob(spec, asked.atMs), ...waiting }, {
+      mailbox,
+      keySignals,
+    });
     feed.publish(jobChangeOf({ id: jobId, version: 1, atMs: asked.atMs, after: job }));
     if (!hasRoom) throw new Refused("too-many-waiting", `${jobId}: ${whyFull(kept)}`, 1);
     const place = { id: jobId, version: 1, shard: system.shardOf(jobId) };
     const record = recordOfState(job, place, { nowMs, queues });
-    this.#answerFirst({ kind: "accepted", record }, found.job);
+    this.#answerFirst({ kind: "accepted", record });
   }
 
   /** Answers a job's first signal. The later ones don't wait for its warning. */
   #answerFirst(
     outcome: Extract<SubmitOutcome, { readonly kind: "accepted" | "merged" }>,
-    previous: Snapshot | null = null,
   ): void {
     const { deps, spec, answer } = this.waiting.shift()!;
-    const warned = firstSignalWarning(deps, outcome, { asked: spec, previous });
+    const warned = firstSignalWarning(deps, outcome, spec);
     answer.resolve(warned.then((warning) => ({ ...outcome, ...warning })));
   }
 
@@ -334,7 +349,7 @@ function whyNoSignals(
     ? "an id of its own"
     : holder.untilMs !== null
     ? "unique.window"
-    : holder.after !== undefined && "queue-one";
+    : holder.after !== undefined && !holder.followsStopping && "queue-one";
   if (!option) return undefined;
   return `the job that has this key was submitted with ${option}, so it can't get signals by its ` +
     "key. Submit it without that, or send the signal to its id";

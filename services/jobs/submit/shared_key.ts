@@ -5,6 +5,8 @@
 import { decodeJob, isOver, JOB_KIND } from "../../../actors/job/codec.ts";
 import type { JobMessage, JobReply, OnBehalfOf } from "../../../actors/job/messages.ts";
 import { isOwn } from "../../../actors/job/ownership.ts";
+import { owesSignals } from "../../../actors/job/waits/key_signal_state.ts";
+import { isWindingDown } from "../../../actors/job/waits/winding_down.ts";
 import {
   decodeUniqueKey,
   draftOfUniqueKey,
@@ -42,7 +44,7 @@ export interface SharedKeyState {
   readonly isMarked?: boolean;
   /** In whose place a job is admitted. */
   readonly read: ReadHolder;
-  /** The job that has the key: the latest, or the one that this was to follow, if only that one is not over. */
+  /** The job that has the key: the latest, or the one that this was to follow, if only that one is still at work. */
   readonly holder: KeyHolder | null;
   readonly job: Snapshot | null;
   /** When the key was reserved for a job that doesn't exist yet, ms. */
@@ -109,10 +111,12 @@ export async function storedKey(
   const job = await readJob(holder.jobId);
   const reserved = job === undefined && holder.stage === "reserved" &&
     { reservedAtMs: holder.reservedAtMs ?? 0 };
-  if (holder.after !== undefined && isOver(job)) {
+  // The signals that a job leaves are for the next one, even if it never started.
+  if (holder.after !== undefined && isOver(job) && !(job && owesSignals(decodeJob(job)))) {
     const before = await readJob(holder.after);
-    if (before !== undefined && !isOver(before)) {
-      return { exists, read, holder: { ...holder, jobId: holder.after }, job: before, ...reserved };
+    if (before !== undefined && (!isOver(before) || isWindingDown(decodeJob(before)))) {
+      const earlier = { ...holder, jobId: holder.after, untilMs: null };
+      return { exists, read, holder: earlier, job: before, ...reserved };
     }
   }
   return {
