@@ -11,10 +11,11 @@ import {
   countsOf,
   type FlowState,
   isSettled,
-  type JobEnd,
   type NodeCounts,
+  type NodeOutcome,
   type NodeStatus,
   outcomeOf,
+  withExpiryNoted,
 } from "./state.ts";
 
 /** Keys of failed jobs in a summary; the counts include all. */
@@ -27,7 +28,7 @@ export interface FlowSummary {
   readonly createdAt: string;
   readonly endedAt: string;
   readonly counts: NodeCounts;
-  /** Keys of the jobs that failed, the first ones. */
+  /** Keys of the jobs that failed, missed their deadline or expired, the first ones. */
   readonly failed: readonly string[];
 }
 
@@ -36,7 +37,10 @@ export function summaryOf(flow: FlowState, { id, endedAtMs }: {
   readonly id: string;
   readonly endedAtMs: number;
 }): FlowSummary {
-  const failed = flow.graph.nodes.filter((_, node) => statusOf(flow, node) === "f");
+  const expired = new Set(flow.expired);
+  const failed = flow.graph.nodes.filter((_, node) =>
+    statusOf(flow, node) === "f" || statusOf(flow, node) === "x" && expired.has(node)
+  );
   return {
     id,
     state: flow.state,
@@ -78,7 +82,7 @@ export function withSummary(
  * An ended flow as it would be if it had followed the reruns of its jobs. `ends` has theirs by node, as far as they
  * are still stored. It is no success while a job stays skipped that could run by now.
  */
-export function afterReruns(flow: FlowState, ends: ReadonlyMap<number, JobEnd>): FlowState {
+export function afterReruns(flow: FlowState, ends: ReadonlyMap<number, NodeOutcome>): FlowState {
   const { graph } = flow;
   const nodes = [...flow.nodes] as NodeStatus[];
   let isIncomplete = false;
@@ -87,12 +91,13 @@ export function afterReruns(flow: FlowState, ends: ReadonlyMap<number, JobEnd>):
       const status = nodes[parent]!;
       return isSettled(status) && admits(policy, status);
     });
-    const status = ends.get(node) ?? nodes[node]!;
+    const status = ends.get(node)?.end ?? nodes[node]!;
     // A compensation that has become needless is cancelled in a rerun, where the flow would have skipped it.
     nodes[node] = status === "x" && !mayRun ? "s" : status;
     isIncomplete ||= status === "s" && mayRun;
   }
-  const rerun = { ...flow, nodes: nodes.join("") };
+  let rerun: FlowState = { ...flow, nodes: nodes.join("") };
+  for (const [node, { hasExpired }] of ends) rerun = withExpiryNoted(rerun, node, hasExpired);
   const state = outcomeOf(flow.state === "cancelled" ? { ...rerun, state: "cancelling" } : rerun);
   return { ...rerun, state: state === "completed" && isIncomplete ? "failed" : state };
 }

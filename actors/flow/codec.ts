@@ -132,6 +132,7 @@ export function encodeFlow(flow: Omit<FlowState, "graph">): Stored {
     ...(flow.resumes && { resumes: flow.resumes }),
     ...(flow.retryTimes && { retryTimes: flow.retryTimes }),
     ...(taken && { taken }),
+    ...(flow.expired && { expired: flow.expired }),
     ...(by !== undefined && { by }),
     ...(late && { late }),
     ...(flow.hasLarge && { hasLarge: true }),

@@ -36,7 +36,8 @@ import type {
 } from "./messages.ts";
 import { type ParentOutcome, parentsText, withinBound } from "./parents.ts";
 import type { RecentEnds } from "./recent_ends.ts";
-import { idTaken, JOB_ENDS, type JobEnd } from "./state.ts";
+import { endInFlow } from "./job_end.ts";
+import { idTaken, type JobEnd } from "./state.ts";
 import type { UpfrontDriver } from "./upfront/upfront_driver.ts";
 
 /** Flows whose jobs are read at once. */
@@ -248,11 +249,12 @@ class JobsReader {
       const page = jobs.slice(at, at += this.#pace.count);
       const seen = await this.#read(page.map(([, id]) => id));
       page.forEach(([node], place) => {
-        const { end, absent, placeMs, priority } = seen[place]!;
+        const { end, hasExpired, absent, placeMs, priority } = seen[place]!;
         if (absent !== undefined) {
           ends.push({ node, end: "gone", ...(absent === "taken" && { taken: true }) });
         } else if (end) {
-          ends.push({ node, end, ...(placeMs !== undefined && { placeMs, priority }) });
+          const expiry = hasExpired && { hasExpired };
+          ends.push({ node, end, ...expiry, ...(placeMs !== undefined && { placeMs, priority }) });
         }
       });
     }
@@ -316,6 +318,7 @@ class JobsReader {
 /** A job's result. `end` null: it has not ended. */
 interface JobRemains {
   readonly end: JobEnd | null;
+  readonly hasExpired?: true | undefined;
   /** The flow has no such job; `taken`: another job has its id. */
   readonly absent?: "gone" | "taken";
   readonly result: string | null;
@@ -338,9 +341,10 @@ function leftBy(
 }
 
 function remainsOf(job: JobState): JobRemains {
-  const end = JOB_ENDS[job.state] ?? null;
+  const { end = null, hasExpired } = endInFlow(job) ?? {};
   return {
     end,
+    hasExpired,
     error: job.error,
     result: end === "c" ? job.result : null,
     placeMs: job.place?.atMs,

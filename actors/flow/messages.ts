@@ -97,6 +97,7 @@ export interface JobEnding {
   readonly end: JobEnd | "gone";
   /** The node's id was used by another job before its own could be created. */
   readonly taken?: true;
+  readonly hasExpired?: true;
   /** As in `FlowState`. */
   readonly placeMs?: number;
   readonly priority?: PassedPriority | undefined;

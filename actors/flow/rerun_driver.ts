@@ -17,7 +17,8 @@ import { decodeFlow, delayOf, FLOW_KIND } from "./codec.ts";
 import { callbackId, flowActorId, flowJobId } from "./ids.ts";
 import { outcomesIn, parentsText, withinBound } from "./parents.ts";
 import type { EdgePolicy } from "./spec.ts";
-import { admits, type FlowState, JOB_ENDS, type JobEnd } from "./state.ts";
+import { endInFlow } from "./job_end.ts";
+import { admits, type FlowState, type NodeOutcome } from "./state.ts";
 
 export interface Reader {
   /** Rejects with `Fault`. */
@@ -74,15 +75,16 @@ export async function checkParents(system: Reader, id: ActorId, send: Send): Pro
   if (flow && isCallback(id, flowId!) && id !== callbackId(flowId!, flow.run)) {
     return void await send(id, { ...ended, isNeedless: true });
   }
-  const ends = new Map<number, JobEnd>();
+  const ends = new Map<number, NodeOutcome>();
   let endedAtMs = 0;
   // The last parents tend to end last.
   const parents = parentsOf(id, job, flow);
   for (const one of parents.toReversed()) {
     const parent = ownJob(await system.read(one.id), {});
     if (parent === undefined || parent.spec.flowId !== flowId) continue;
-    const { state, finishedAtMs, result, error } = parent;
-    const end = JOB_ENDS[state];
+    const { finishedAtMs, result, error } = parent;
+    const seen = endInFlow(parent);
+    const end = seen?.end;
     if (end === undefined || one.policy === "fail" && end !== "c") {
       const reply = await send(one.id, { kind: "follow", follower: id, finishedAtMs });
       if (reply?.kind !== "done") return await checkParents(system, id, send);
@@ -95,7 +97,7 @@ export async function checkParents(system: Reader, id: ActorId, send: Send): Pro
       return;
     }
     isNeedless ||= !admits(one.policy, end);
-    if (flow) ends.set(flow.graph.placeOf(one.key)!, end);
+    if (flow) ends.set(flow.graph.placeOf(one.key)!, seen!);
     endedAtMs = Math.max(endedAtMs, finishedAtMs ?? 0);
     const outcome = { key: one.key, end, result: end === "c" ? result : null, error };
     outcomes = withinBound(outcomes.map((old) => old.key === one.key ? outcome : old));

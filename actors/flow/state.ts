@@ -24,6 +24,11 @@ export type NodeEnd = JobEnd | "s" | "n";
 /** How a job of a flow ended. */
 export type JobEnd = "c" | "f" | "x";
 
+export interface NodeOutcome {
+  readonly end: JobEnd;
+  readonly hasExpired?: true;
+}
+
 export const JOB_ENDS: Partial<Record<JobStateName, JobEnd>> = {
   completed: "c",
   failed: "f",
@@ -57,6 +62,8 @@ export interface FlowState {
   readonly endedAtMs: number | null;
   /** Nodes that failed because another job has their id; absent: none. */
   readonly taken?: readonly number[];
+  /** Nodes whose jobs had expired when they last ended; absent: none. */
+  readonly expired?: readonly number[] | undefined;
   /** The user who cancelled or retried it last, for its jobs. Absent: unknown. */
   readonly by?: string;
   /** It has missed its schedule's `succeedBy`, and has reported that. */
@@ -141,6 +148,14 @@ export function countsOf(nodes: string): NodeCounts {
   };
   for (const status of nodes) counts[NODE_STATES[status as NodeStatus]]++;
   return counts;
+}
+
+/** The flow after another end of this node's job. */
+export function withExpiryNoted(flow: FlowState, node: number, hasExpired = false): FlowState {
+  const { expired = [] } = flow;
+  if (expired.includes(node) === hasExpired) return flow;
+  const nodes = hasExpired ? [...expired, node] : expired.filter((one) => one !== node);
+  return { ...flow, expired: nodes.length > 0 ? nodes : undefined };
 }
 
 /** Tells whether a node has ended. */

@@ -48,6 +48,7 @@ import {
   isWaiting,
   type NodeEnd,
   outcomeOf,
+  withExpiryNoted,
 } from "./state.ts";
 import { Statuses } from "./statuses.ts";
 import type { NodeSettings } from "../node_settings.ts";
@@ -100,9 +101,10 @@ export class FlowTransition {
   }
 
   /** Takes the known end of an open job (flow.F3), and skips what it forbids to run. */
-  settle({ node, end, taken, placeMs: endedMs, priority }: JobEnding): void {
+  settle({ node, end, taken, hasExpired, placeMs: endedMs, priority }: JobEnding): void {
     if (!this.#isOpen(node)) return;
     if (taken) this.#state = { ...this.#state, taken: [...this.#state.taken ?? [], node] };
+    this.#state = withExpiryNoted(this.#state, node, hasExpired);
     const { state } = this.#state;
     this.#nodes.set(node, end !== "gone" ? end : state === "cancelling" ? "x" : "f");
     this.#nodes.skipBelow([node]);

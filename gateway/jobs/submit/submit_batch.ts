@@ -261,7 +261,7 @@ class Batch {
 
   #send(entries: readonly Entry[], finish: () => void): void {
     this.asked.caller.jobs.submitAll(entries.map(({ submission }) => submission), (at, result) => {
-      const { at: place, submission, warnings, followers } = entries[at]!;
+      const { at: place, warnings, followers } = entries[at]!;
       this.#outcomes[place] = result instanceof Error
         ? this.#refused(this.#failure(result))
         : "record" in result

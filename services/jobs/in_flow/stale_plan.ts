@@ -6,7 +6,8 @@
 import { afterReruns, summaryIn, summaryOf } from "../../../actors/flow/callback.ts";
 import { callbackId, flowJobId } from "../../../actors/flow/ids.ts";
 import { isCallback, readFlow } from "../../../actors/flow/rerun_driver.ts";
-import { type FlowState, JOB_ENDS, type JobEnd } from "../../../actors/flow/state.ts";
+import { endInFlow } from "../../../actors/flow/job_end.ts";
+import type { FlowState, NodeOutcome } from "../../../actors/flow/state.ts";
 import { stepStream } from "../../../actors/job/attempt/step_journal.ts";
 import { ownJob } from "../../../actors/job/ownership.ts";
 import type { JobState } from "../../../actors/job/state.ts";
@@ -75,12 +76,12 @@ async function readEnds(
   system: System,
   { graph }: FlowState,
   { flowId, onBehalfOf }: { readonly flowId: string } & Required<Pick<RetryOptions, "onBehalfOf">>,
-): Promise<Map<number, JobEnd>> {
+): Promise<Map<number, NodeOutcome>> {
   const nodes = new Map(graph.nodes.map(({ key }, node) => [flowJobId(flowId, key), node]));
-  const ends = new Map<number, JobEnd>();
+  const ends = new Map<number, NodeOutcome>();
   for await (const stored of readEach(system, [...nodes.keys()])) {
     const job = ownJob(stored, onBehalfOf ?? {});
-    const end = job?.spec.flowId === flowId ? JOB_ENDS[job.state] : undefined;
+    const end = job?.spec.flowId === flowId ? endInFlow(job) : undefined;
     if (end !== undefined) ends.set(nodes.get(stored.id)!, end);
   }
   return ends;

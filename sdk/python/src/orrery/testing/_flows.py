@@ -266,7 +266,7 @@ class Flow:
         self.ended_ms = self.agenda.now_ms
         if self._callback is not None:
             request, payload = self._callback
-            failed = [key for key, node in self._nodes.items() if node.state == "failed"]
+            failed = [key for key, node in self._nodes.items() if _is_named(node)]
             summary = json.dumps(self._summary() | {"failed": failed[:_FAILED_LISTED_MAX]})
             texts = ({} if payload == "null" else _fields_of(payload)) | {"flow": summary}
             payload = ",".join(f"{json.dumps(name)}:{text}" for name, text in texts.items())
@@ -301,6 +301,12 @@ class Flows:
         if (flow := self._by_id.get(flow_id)) is None:
             raise Refusal(404, f"the test node has no flow {flow_id}")
         return flow
+
+
+def _is_named(node: _Node) -> bool:
+    """Tells whether the callback lists it as failed. It does so with an expired job too."""
+    error = node.job.error if node.job and node.state == "cancelled" else None
+    return node.state == "failed" or (error or {}).get("name") == "JobExpired"
 
 
 def _reopen(failed: _Node) -> list[str]:
