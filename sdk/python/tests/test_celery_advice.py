@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 
 import orrery
+from orrery.testing import TestNode
 
 untyped_task: Any = orrery.task
 
@@ -32,22 +33,26 @@ def test_a_misspelled_option_is_not_blamed_on_celery() -> None:
         untyped_task(qeue="mail")
 
 
-def test_options_beside_the_function_are_reported(caplog: pytest.LogCaptureFixture) -> None:
-    assert untyped_task(report, bind=True, queue="mail").queue is None
-    (message,) = caplog.messages
-    assert "report ignores its options (bind, queue)" in message
+def test_options_beside_the_function_apply() -> None:
+    assert untyped_task(report, queue="mail").queue == "mail"
+    with pytest.raises(TypeError, match="unexpected keyword argument 'bind'"):
+        untyped_task(report, bind=True)
 
 
-def test_a_handlers_options_beside_the_function_are_reported(
-    caplog: pytest.LogCaptureFixture,
-) -> None:
-    def send(ctx: orrery.Context, payload: None) -> None: ...
+def test_a_handlers_options_beside_the_function_apply() -> None:
+    runs: list[int] = []
+
+    def send(ctx: orrery.Context, payload: None) -> None:
+        runs.append(ctx.attempt)
+        raise ConnectionError
 
     untyped_handler: Any = orrery.handler
-    untyped_handler(send)
-    untyped_handler(send, retries=3, queue="mail")
-    (message,) = caplog.messages
-    assert "handler send ignores its options (queue, retries)" in message
+    with pytest.raises(TypeError, match="retries"):
+        untyped_handler(send, retries=3)
+    once = untyped_handler(send, delivery="at-most-once")
+    with TestNode() as node, pytest.raises(orrery.OrreryError):
+        node.client.submit(once, None).result()
+    assert runs == [1]
 
 
 def test_update_state_names_its_replacement() -> None:
@@ -56,9 +61,10 @@ def test_update_state_names_its_replacement() -> None:
 
 
 @pytest.mark.parametrize("name", ["Nightly report", "_report", "größe", "orrery.x", "x" * 101, 7])
-def test_a_wrong_name_is_reported(name: object, caplog: pytest.LogCaptureFixture) -> None:
-    assert untyped_task(name=name)(report)() == 7
-    (message,) = caplog.messages
+def test_a_wrong_name_is_refused(name: object) -> None:
+    with pytest.raises(ValueError, match="Rename the task") as raised:
+        untyped_task(name=name)(report)
+    message = str(raised.value)
     assert f"{__name__}.report" in message
     assert repr(name) in message
 
@@ -76,14 +82,12 @@ def test_a_correct_task_gets_no_warning(caplog: pytest.LogCaptureFixture) -> Non
 @pytest.mark.parametrize(
     "hook", ["before_start", "on_success", "on_retry", "on_failure", "after_return"]
 )
-def test_an_async_hook_is_reported_once(hook: str, caplog: pytest.LogCaptureFixture) -> None:
+def test_an_async_hook_is_refused(hook: str) -> None:
     async def never(*_: object) -> None: ...
 
     base = type("Tracked", (type("Parent", (orrery.TaskBase,), {hook: never}),), {})
-    for name in ("first", "second"):
-        orrery.task(name=name, base=base)(report)
-    (message,) = caplog.messages
-    assert f"Tracked.{hook} never runs" in message
+    with pytest.raises(TypeError, match=f"Tracked.{hook} would never run"):
+        orrery.task(base=base)(report)
 
 
 SETTINGS = """

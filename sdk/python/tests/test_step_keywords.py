@@ -1,4 +1,4 @@
-"""A function with `**kwargs`, and the keywords that are also options of its step."""
+"""The keywords that both a step and its function could take."""
 
 import functools
 from typing import Any
@@ -9,7 +9,7 @@ import orrery
 from orrery.testing import TestNode
 
 
-def test_a_lost_key_is_announced_and_holds_the_job(caplog: pytest.LogCaptureFixture) -> None:
+def test_a_key_in_doubt_fails_the_job_before_its_step_runs() -> None:
     paid: list[str] = []
 
     @orrery.handler
@@ -20,12 +20,9 @@ def test_a_lost_key_is_announced_and_holds_the_job(caplog: pytest.LogCaptureFixt
         for customer in "ab":
             ctx.step("pay", pay, customer, key=customer)
 
-    with TestNode() as node:
-        for _ in range(2):
-            with pytest.raises(orrery.OrreryError, match=r"second time without a key.*StepWith"):
-                node.client.submit(payout, None).result()
-    assert paid == ["a", "a"]
-    assert caplog.text.count('the step "pay" has no key') == 1
+    with TestNode() as node, pytest.raises(orrery.OrreryError, match=r"`key`.*StepWith"):
+        node.client.submit(payout, None).result()
+    assert paid == []
 
 
 def without_wraps(function: Any) -> Any:
@@ -35,27 +32,27 @@ def without_wraps(function: Any) -> Any:
 @pytest.mark.parametrize(
     "produce", [dict, lambda **fields: fields, without_wraps(lambda key: {"key": key})]
 )
-def test_a_function_gets_its_key_and_the_log_says_so(
-    caplog: pytest.LogCaptureFixture, produce: Any
-) -> None:
-    def publish(name: Any) -> tuple[Any, list[str]]:
-        @orrery.handler(retry={"attempts": 1})
-        def order(ctx: orrery.Context, _: None) -> Any:
-            try:
-                return ctx.step(name, produce, key="order-7")
-            except TypeError:
-                return {}
+def test_step_with_gives_the_function_its_key(produce: Any) -> None:
+    @orrery.handler
+    def order(ctx: orrery.Context, _: None) -> Any:
+        names = (orrery.StepWith("publish"), orrery.StepWith("again", key="order-7"))
+        return [ctx.step(name, produce, key="order-7") for name in names]
 
-        caplog.clear()
-        with TestNode() as node:
-            job = node.client.submit(order, None)
-            return job.result(), job.logs()
+    with TestNode() as node:
+        assert node.client.submit(order, None).result() == [{"key": "order-7"}] * 2
 
-    assert publish("publish") == ({"key": "order-7"}, [])
-    assert caplog.text.count("orrery.StepWith(name, key=…)") == 1
-    for name in (orrery.StepWith("publish"), orrery.StepWith("publish", key="order-7")):
-        assert publish(name) == ({"key": "order-7"}, [])
-        assert "StepWith" not in caplog.text
+
+def test_a_stored_step_is_replayed_although_its_keyword_is_in_doubt() -> None:
+    @orrery.handler
+    def fetch(ctx: orrery.Context, _: None) -> Any:
+        name = orrery.StepWith("get") if ctx.attempt == 1 else "get"
+        result = ctx.step(name, takes_any, timeout="5s")
+        if ctx.attempt == 1:
+            raise ConnectionError
+        return result
+
+    with TestNode() as node:
+        assert node.client.submit(fetch, None).result() == ["timeout"]
 
 
 def test_a_key_that_is_spelled_as_the_steps_is_never_in_doubt(
@@ -78,6 +75,10 @@ def names_both(key: object = None, timeout: object = None, **_: object) -> list[
     return sorted(name for name, value in {"key": key, "timeout": timeout}.items() if value)
 
 
+def names_retry(retry: object) -> list[str]:
+    return ["retry"]
+
+
 @functools.wraps(takes_any)
 def decorated(*args: object, **keywords: object) -> list[str]:
     return takes_any(**keywords)
@@ -91,12 +92,14 @@ def decorated(*args: object, **keywords: object) -> list[str]:
         ("get", functools.partial(takes_any), {"key": "a"}, True),
         ("get", takes_any, {"timeout": 5}, False),
         ("get", takes_any, {"timeout": None, "key": len}, False),
-        ("get", names_both, {"timeout": "5s", "key": "a"}, False),
+        ("get", names_both, {"timeout": "5s", "key": "a"}, True),
+        ("get", names_both, {"timeout": 5}, False),
+        ("get", names_retry, {"retry": {"attempts": 3}}, True),
+        ("get", names_retry, {"retry": True}, False),
         (orrery.StepWith("get"), takes_any, {"timeout": "5s", "key": "a"}, False),
     ],
 )
 def test_only_a_keyword_that_the_step_could_take_is_in_doubt(
-    caplog: pytest.LogCaptureFixture,
     name: Any,
     function: Any,
     keywords: dict[str, Any],
@@ -108,5 +111,8 @@ def test_only_a_keyword_that_the_step_could_take_is_in_doubt(
 
     with TestNode() as node:
         job = node.client.submit(fetch, None)
-        assert (job.result(), job.logs()) == (sorted(keywords), [])
-    assert ("StepWith" in caplog.text) == fits_step
+        if fits_step:
+            with pytest.raises(orrery.OrreryError, match="could both take"):
+                job.result()
+        else:
+            assert job.result() == sorted(keywords)

@@ -51,11 +51,11 @@ def test_an_async_task_is_still_a_coroutine_function() -> None:
 
 
 def test_a_script_s_task_has_the_name_that_its_importers_use(tmp_path: Path) -> None:
-    (tmp_path / "jobs.py").write_text("import orrery\nprint(orrery.task(lambda: 0).name)")
+    (tmp_path / "jobs.py").write_text("import orrery\ndef a(): ...\nprint(orrery.task(a).name)")
     env = {"PYTHONPATH": str(Path(orrery.__file__).parent.parent)}
     for way in (["jobs.py"], ["-m", "jobs"], ["-c", "import jobs"]):
         printed = subprocess.check_output([sys.executable, *way], cwd=tmp_path, env=env, text=True)
-        assert printed == "jobs.<lambda>\n"
+        assert printed == "jobs.a\n"
 
 
 def test_mistakes_are_refused_at_the_call() -> None:

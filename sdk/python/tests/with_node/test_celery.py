@@ -373,8 +373,8 @@ def test_a_task_has_several_schedules() -> None:
         assert f"report-{result_of(job)}" == one["id"]
 
 
-@pytest.mark.parametrize("wrong", [{"name": "Nightly report"}, {"name": "nightly", "queue": "a b"}])
-def test_a_refused_worker_names_the_task(wrong: dict[str, Any]) -> None:
+def test_a_refused_worker_names_the_task() -> None:
+    wrong: dict[str, Any] = {"name": "nightly", "queue": "a b"}
     refused = orrery.task(**wrong)(lambda: None)
     with pytest.raises(orrery.RefusedError) as raised, orrery.Worker([show, refused]):
         pass

@@ -11,7 +11,7 @@ from .._upgrades import check_strict
 from .._values.durations import Duration
 from .context.async_context import AsyncContext
 from .context.sync_context import Context
-from .definition import Handler, Schedules, checked_defaults, declared_of, warn_of_ignored_options
+from .definition import Handler, Schedules, checked_defaults, declared_of
 from .lists import CollectingHandler
 
 P = TypeVar("P")
@@ -112,8 +112,6 @@ def handler(
         defaults: likewise `priority`, `expires`, `sla`, `tags`, `retention`, `concurrency_key`,
             `metadata` and `max_postponements`.
     """
-    if callable(name) and collect is not None:
-        raise TypeError("handler(function) takes no options: write handler(collect=…)(function)")
     check_strict(strict)
     declared = declared_of(
         queue=queue,
@@ -123,10 +121,9 @@ def handler(
         schedule=schedule,
         delivery=delivery,
         collect=collect,
-        **(defaults if callable(name) else checked_defaults(defaults, "handler")),
+        **checked_defaults(defaults, "handler"),
     )
     if callable(name):
-        made: Handler[Any, Any] = Handler(name, None, {})
-        warn_of_ignored_options("handler", made.name, declared)
+        made: Handler[Any, Any] = _Decorator[Any](None, declared)(name)
         return made
     return _Decorator(name, declared)

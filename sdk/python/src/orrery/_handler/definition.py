@@ -239,16 +239,3 @@ def by_name(handlers: Iterable[Handler[Any, Any]]) -> dict[str, Handler[Any, Any
         if named.setdefault(one.name, one) is not one:
             raise ValueError(f"two handlers are named {one.name}")
     return named
-
-
-def warn_of_ignored_options(decorator: str, name: str, options: Mapping[str, object]) -> None:
-    """Celery takes options in the same call as the function, but our decorators don't."""
-    if options:
-        logger.warning(
-            "The %s %s ignores its options (%s), because they were passed beside its function."
-            " Write %s(…)(function) instead",
-            decorator,
-            name,
-            ", ".join(sorted(options)),
-            decorator,
-        )

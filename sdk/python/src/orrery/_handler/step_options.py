@@ -61,19 +61,30 @@ def name_and_options(
     return options.pop("name", ""), options
 
 
-def doubtful_keywords(
+def doubtful_keyword(
     name: str | StepWith, function: Callable[..., Any], kwargs: Mapping[str, Any]
-) -> list[str]:
-    """Those that the step could take, and that the function would take without naming them."""
+) -> str | None:
+    """One that is a valid option of the step, but would go to its function."""
     if isinstance(name, StepWith):
-        return []
-    return [
-        key
-        for key, check in (("key", key_text), ("timeout", timeout_seconds))
-        if (value := kwargs.get(key)) is not None
-        and _passes(check, value)
-        and _way_into(function, key, value) == "kwargs"
-    ]
+        return None
+    checks: dict[str, Callable[[object], object]] = {
+        "key": key_text,
+        "timeout": timeout_seconds,
+        "retry": RetryPolicy,
+        "undo": UndoCall.of,
+        "keep_late_result": check_keep_late_result,
+    }
+    for key, check in checks.items():
+        value = kwargs.get(key)
+        if value is not None and _passes(check, value) and _is_argument(function, key, value):
+            return key
+    return None
+
+
+def check_keep_late_result(option: object) -> None:
+    """Raises `ValueError` for a wrong option."""
+    if not isinstance(option, bool):
+        raise ValueError(f"keep_late_result must be a bool, not {option!r}")
 
 
 def _passes(check: Callable[[object], object], value: object) -> bool:

@@ -1,16 +1,10 @@
-"""Says what to write instead, when a task is declared or used as in Celery.
+"""Says what to write instead, when a task is declared or used as in Celery."""
 
-Warnings go to the log, because `warnings.warn` raises in programs that run with `-W error`.
-"""
-
-import logging
 from collections.abc import Mapping
 
 from .._handler.definition import instead_of
 from .._protocol.options import JobDefaults
 from .job_rules import why_wrong_name
-
-logger = logging.getLogger("orrery")
 
 INSTEAD_OF_ATTRIBUTE = {
     "apply": "call the task, or use orrery.testing.TestNode(eager=True)",
@@ -76,14 +70,12 @@ def refuse_celery_options(options: Mapping[str, object]) -> None:
         raise TypeError("\n".join([first, *advice, last]))
 
 
-def warn_of_wrong_name(name: str, function: object) -> None:
-    """It doesn't raise, because such a task still works as a plain function."""
+def check_task_name(name: str, function: object) -> None:
+    """Raises `ValueError` if nodes would refuse the task's jobs and its worker."""
     if rule := why_wrong_name(name):
-        logger.warning(
-            "The task %s.%s has the name %r, so nodes will refuse its jobs and its worker. A name"
-            " %s. It starts with a letter or digit. Rename the task with @task(name=…)",
-            getattr(function, "__module__", type(function).__module__),
-            getattr(function, "__qualname__", type(function).__qualname__),
-            name,
-            rule,
+        module = getattr(function, "__module__", type(function).__module__)
+        own = getattr(function, "__qualname__", type(function).__qualname__)
+        raise ValueError(
+            f"the task {module}.{own} has the name {name!r}, which nodes refuse. A name {rule}."
+            " It starts with a letter or digit. Rename the task with @task(name=…)"
         )

@@ -41,7 +41,6 @@ from .._handler.definition import (
     declared_of,
     declared_tasks,
     note_task,
-    warn_of_ignored_options,
 )
 from .._handler.middleware import hooks_of
 from .._protocol.ids import new_id
@@ -53,8 +52,8 @@ from .._values.annotations import annotations_of, signature_of
 from .._values.durations import Duration
 from .advice import (
     INSTEAD_OF_ATTRIBUTE,
+    check_task_name,
     refuse_celery_options,
-    warn_of_wrong_name,
     why_not_collected,
 )
 from .arguments import ArgumentError, Arguments
@@ -233,7 +232,7 @@ class Task(Handler[Any, R], Submitter[A, R], Generic[A, R]):
         base = declared.pop("base", None)
         Handler.__init__(self, function, name or _default_name(function), declared)
         Submitter.__init__(self, self, {})
-        warn_of_wrong_name(self.name, function)
+        check_task_name(self.name, function)
         if base is not None:
             self._base = BaseEvents(self, base_for(self, base))
             self._hooks = hooks_of([self._base])
@@ -450,10 +449,8 @@ def task(
     )
     if "collect" in defaults:
         raise TypeError(why_not_collected("a task"))
-    if callable(name):
-        made = cast("Task[..., Any]", _Decorator(None, {})(name))
-        warn_of_ignored_options("task", made.name, declared)
-        return made
     refuse_celery_options(defaults)
     checked_defaults(defaults, "task")
+    if callable(name):
+        return cast("Task[..., Any]", _Decorator(None, declared)(name))
     return _Decorator(name, declared)

@@ -4,9 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import copy
-import functools
 import inspect
-import logging
 import traceback
 import weakref
 from collections import ChainMap
@@ -16,8 +14,6 @@ from typing import Any
 from .._handler.context.base import BaseContext
 from .._handler.definition import Handler
 from .._handler.middleware import Middleware
-
-logger = logging.getLogger("orrery")
 
 _HOOKS = ("before_start", "on_success", "on_retry", "on_failure", "after_return")
 _CELERY_ONLY = frozenset(
@@ -79,19 +75,13 @@ def base_for(task: Handler[Any, Any], kind: object) -> TaskBase:
         )
     for hook in _HOOKS:
         if inspect.iscoroutinefunction(getattr(kind, hook)):
-            _warn_of_async_hook(f"{kind.__module__}.{kind.__qualname__}.{hook}")
+            raise TypeError(
+                f"{kind.__name__}.{hook} would never run, because the hooks of a base aren't"
+                " awaited: write it with def, or use orrery.Middleware, whose events may be async"
+            )
     base = kind()
     base.name = task.name
     return base
-
-
-@functools.cache
-def _warn_of_async_hook(path: str) -> None:
-    logger.warning(
-        "The hook %s never runs, because it is written with async def, and the hooks of a base"
-        " aren't awaited. Write it with def, or use orrery.Middleware, whose events may be async",
-        path,
-    )
 
 
 class BaseEvents(Middleware):

@@ -144,8 +144,8 @@ class AsyncContext(BaseContext):
         Returns the result as parsed from its JSON, so that every attempt sees the same. The option
         `retry` tries the function again before its error is raised. `undo` names a handler that
         gets the result if the job fails for good or is cancelled. `key` tells the uses of one name
-        apart, and `timeout` bounds one try. A function that takes such a keyword gets it instead:
-        then give the options in a `StepWith`, in place of the name.
+        apart, and `timeout` bounds one try. A valid option that would go to the function is
+        refused: then give the options in a `StepWith`, in place of the name.
         """
         steps, deliveries = self._attempt.steps, self._deliveries
         with steps.use(name, function, kwargs) as step, deliveries.noting_errors():

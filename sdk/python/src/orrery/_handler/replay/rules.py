@@ -44,12 +44,7 @@ def broken_by_use(
         message = f"{title} is used a second time. Give each use a key of its own"
         return BrokenRule(message) if turn > 1 or has_gap else None
     remedy = "Give it key=, such as the item's id"
-    if kind == "step":
-        remedy += (
-            ". If its function takes key or **kwargs itself, wrap that in a lambda, or write"
-            " orrery.StepWith(name, key=…) in place of the step's name"
-        )
-    elif kind == "signal":
+    if kind == "signal":
         remedy += ", and keyless_signals=True if its senders use no keys"
     around = [] if outer is None else list(outer.outwards())
     # These come first, because accepting the name would give this use the result of another round.

@@ -25,7 +25,8 @@ from ..step_options import (
     RetryPolicy,
     StepWith,
     UndoCall,
-    doubtful_keywords,
+    check_keep_late_result,
+    doubtful_keyword,
     name_and_options,
     timeout_seconds,
 )
@@ -81,10 +82,10 @@ class Steps:
         """Encloses all of `ctx.step`, and takes the step's options out of `kwargs`."""
         attempt = self._attempt
         with attempt.lock:
-            doubtful = doubtful_keywords(name, function, kwargs)
+            doubtful = doubtful_keyword(name, function, kwargs)
             step = self._begin(*name_and_options(name, function, kwargs))
-            for keyword in doubtful:
-                self._warn_of_lost_option(step, keyword)
+            if doubtful is not None and step.line is None:  # A stored step has had its run.
+                raise self._refuse_keyword(step, doubtful)
             use = self.errors.note_use("step", step.name, attempt.is_in_branch)
             if step.outer is None:
                 self.errors.under_way[step] = use
@@ -307,8 +308,7 @@ class Steps:
                 " undo. Move it out of that step, or give that one the option"
             )
         try:
-            if not isinstance(keeps_late_result, bool):
-                raise ValueError(f"keep_late_result must be a bool, not {keeps_late_result!r}")
+            check_keep_late_result(keeps_late_result)
             seconds, name = timeout_seconds(timeout), stored_name(name, key)
             retry = RetryPolicy(options["retry"]) if "retry" in options else None
             undo = UndoCall.of(options["undo"]) if "undo" in options else None
@@ -343,14 +343,13 @@ class Steps:
                 step.position = None  # It never ended: the handler will cancel it again.
         return step
 
-    def _warn_of_lost_option(self, step: Step, keyword: str) -> None:
-        if self._attempt.handler._is_first_warning(f"lost {keyword} of {step.name}"):
-            self.runs.log(
-                f'the step "{step.name}" has no {keyword}, because its function has **kwargs, and'
-                f" so got `{keyword}` itself. In place of the step's name, write"
-                f" orrery.StepWith(name, {keyword}=…), or orrery.StepWith(name) if the keyword is"
-                " meant for the function"
-            )
+    def _refuse_keyword(self, step: Step, keyword: str) -> Exception:
+        self.under_way.discard(step.name)
+        return self._refuse(
+            f'the step "{step.name}" and its function could both take `{keyword}`. In place of the'
+            f" step's name, write orrery.StepWith(name, {keyword}=…), or orrery.StepWith(name) if"
+            " the keyword is meant for the function"
+        )
 
     def _note_delivery(self, step: Step) -> None:
         if step.outer is None:
