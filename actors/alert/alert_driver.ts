@@ -2,7 +2,7 @@
  * AlertDriver: brings events to the incidents that they belong to, by this node's present rules.
  *
  * Intuition: what actors report is durable, and told by an outbox (alert.RP1). What the node itself notices is in
- * memory, goes the same way, and is tried for a while.
+ * memory, goes the same way, and is tried until it is told.
  *
  * Invariants: alert.AD1. A report is told only when each incident that it concerns has committed its events
  * (outbox.OD1). alert.AD3. Memory is bounded: reports by the gate, what this node noticed by
@@ -22,8 +22,9 @@ import { type AlertRule, concerns } from "./rule.ts";
 
 /** Events noticed by this node that wait to be told. */
 export const PENDING_LOCAL_EVENTS_MAX = 1_000;
-/** Pause before what this node noticed is tried again, ms, and how often it is tried. */
+/** Pause before what this node noticed is tried again, ms. */
 const RETRY_EVERY_MS = 1_000;
+/** After so many tries an event is dropped if half of the room is taken: an unreadable incident must not use it all. */
 const TRIES_MAX = 600;
 
 /** What the driver needs of its node. */
@@ -97,8 +98,7 @@ export class AlertDriver {
   tell(event: AlertEvent, only?: AlertRule): void {
     const { kind, subject } = event;
     if (this.#noticedCount >= PENDING_LOCAL_EVENTS_MAX) {
-      const fields = { event: "alerts.dropped", kind, subject };
-      return this.options.log("warn", "an alert was dropped: too many alerts are waiting", fields);
+      return this.#logDropped(event);
     }
     this.#noticedCount++;
     const key = JSON.stringify([kind, subject, only?.name]);
@@ -124,6 +124,11 @@ export class AlertDriver {
     if (status === "firing") this.#raised.set(kind, (this.#raised.get(kind) ?? 0) + 1);
   }
 
+  #logDropped({ kind, subject }: AlertEvent): void {
+    const fields = { event: "alerts.dropped", kind, subject };
+    this.options.log("warn", "an alert was dropped: too many alerts are waiting", fields);
+  }
+
   #tryFirst(key: string, tries: number): void {
     const line = this.#localEvents.get(key);
     const [first] = line ?? [];
@@ -131,10 +136,12 @@ export class AlertDriver {
     const { event, only } = first;
     const items = this.#itemsOf(event, only && [only]);
     this.#outbox.deliver(items, (outcome) => {
-      if (outcome === "failed" && tries > 1) {
+      const hasRoom = this.#noticedCount < PENDING_LOCAL_EVENTS_MAX / 2;
+      if (outcome === "failed" && (tries > 1 || hasRoom)) {
         this.options.clock.after(RETRY_EVERY_MS, () => this.#tryFirst(key, tries - 1));
         return;
       }
+      if (outcome === "failed") this.#logDropped(event);
       this.#noticedCount--;
       line.shift();
       this.#tryFirst(key, TRIES_MAX);

@@ -138,3 +138,16 @@ Deno.test("ended jobs are told to the rates that reckon with their queue", async
   await settled();
   assert.deepEqual(heard, ["ends", "create incident", "ends"]);
 });
+
+Deno.test("what a node has noticed is told after an outage of any length", async () => {
+  let end: End = "busy";
+  const { driver, clock, batches } = setup({ ends: () => end });
+  const event = eventOf();
+  driver.raise(event);
+  await settled();
+  clock.advance(3_600_000);
+  end = "handled";
+  batches.length = 0;
+  clock.advance(10_000);
+  assert.deepEqual(batches, [[event]]);
+});
