@@ -10,8 +10,11 @@ import { webhookBehaviour, type WebhookOptions } from "../actors/webhook/behavio
 import { laneOfWebhook, WEBHOOK_KIND } from "../actors/webhook/codec.ts";
 import { webhookEventId, webhookNameOf } from "../actors/webhook/ids.ts";
 import { webhookEventOf } from "../actors/webhook/event.ts";
+import { keptEventBehaviour } from "../actors/webhook/expiry.ts";
+import { performRound } from "../actors/webhook/expiry_driver.ts";
 import { draftOfWebhookEvent, WEBHOOK_ROUTE } from "../actors/webhook/outbox.ts";
 import type { Config } from "../config/schema.ts";
+import type { ActorId } from "../runtime/ids.ts";
 import type { Sealing } from "../services/secrets/encryption.ts";
 import { Webhooks, type WebhookService } from "../services/webhooks/webhook_service.ts";
 import { WebhookCache } from "../services/webhooks/webhook_cache.ts";
@@ -41,6 +44,7 @@ export class NodeWebhooks {
     const { host, settings, report } = this.#options = options;
     const { clock, system } = host;
     const receivers = host.workAdmission(RECEIVERS_MAX, (id) => laneOfWebhook(webhookNameOf(id)));
+    const owns = (id: ActorId) => system.ownsShardOf(id) && system.hasValidLease;
     this.#delivery = new WebhookDeliveryDriver({
       clock,
       log: host.log,
@@ -49,15 +53,19 @@ export class NodeWebhooks {
       open: options.sealing.open,
       allowPrivate: settings.allowPrivate,
       egress: options.egress,
-      maySend: (id) => system.ownsShardOf(id) && system.hasValidLease,
+      maySend: owns,
       read: (ids) => system.readAll(ids),
       send: (id, message, settle) => system.signal({ kind: WEBHOOK_KIND, id }, message, settle),
     });
     host.register({
       behaviour: webhookBehaviour({ pauseAfterMs: settings.pauseAfterMs, report }),
-      perform: (effect) => this.#delivery.perform(effect),
+      perform: (effect) =>
+        effect.kind === "expiry-round"
+          ? performRound({ system, admission: receivers, owns }, effect)
+          : this.#delivery.perform(effect),
       admission: receivers,
     });
+    host.register({ behaviour: keptEventBehaviour });
     host.outbox(WEBHOOK_ROUTE, NEWS_AWAKE_MAX);
     host.keep(this.#cache.stored);
     host.events.subscribe(this.#jobs);

@@ -1,7 +1,7 @@
 /**
  * Alert: when a webhook raises `webhook.paused`, and when that ends.
  *
- * A receiver that refuses only some events isn't paused, but those events will expire as well. So it raises the same
+ * A receiver that refuses only some events isn't paused, but those events wait as well. So it raises the same
  * alert, after the same time, or at once if it refuses so many that delivery stalls.
  * @module
  */
@@ -63,8 +63,7 @@ function troubleText(trouble: Trouble, { spec: { name }, lastError }: WebhookSta
   if (trouble === "stalled") {
     return `delivery to ${name} has stalled: ${reason.replace(STALLED, "")}`;
   }
-  const what = `delivery to ${name} goes on, but its receiver keeps refusing some events, ` +
-    "which expire after three days";
+  const what = `delivery to ${name} goes on, but its receiver keeps refusing some events`;
   // The last error can be that of a stall which has just ended.
   return reason.startsWith(STALLED) ? what : `${what}: ${reason}`;
 }
@@ -87,7 +86,7 @@ function endingOf({ before, after, cause }: Change): Ending {
     return { message: `delivery to ${name} is no longer paused: it was resumed` };
   }
   if (after.lost > before.lost) {
-    return { closes: true, message: `events for ${name} have expired, and are lost` };
+    return { closes: true, message: `events for ${name} were dropped, and are lost` };
   }
   if (cause === "sent") {
     return { message: `the receiver of ${name} has accepted the events that it kept refusing` };

@@ -12,7 +12,7 @@
  * counted in `lost`. webhook.WH2. The cursor passes only what the receiver has taken, what is aside, what is lost,
  * or what a user passes over. webhook.WH3. What is found out about an earlier turn changes nothing. webhook.WH4. At most `BACKLOG_MAX`
  * events wait.
- * Not here: sending, and in which order (delivery/delivery_driver.ts).
+ * Not here: sending, and in which order (delivery/delivery_driver.ts); when events expire (expiry.ts).
  * @module
  */
 import type { Behaviour, ReducerContext, Step } from "../../runtime/actor/behaviour.ts";
@@ -30,6 +30,7 @@ import {
   newWebhook,
   WEBHOOK_KIND,
 } from "./codec.ts";
+import { nextRound, withRoundTime } from "./expiry.ts";
 import type { WebhookEffect, WebhookMessage, WebhookReply, WebhookTerms } from "./messages.ts";
 import { afterSending, rescheduled } from "./sending.ts";
 import {
@@ -62,22 +63,37 @@ export function webhookBehaviour(
     decode: decodeWebhook,
     encode: encodeWebhook,
     receive: (state, message, context) => {
-      if (message.kind === "reseal") return resealed(state, message);
-      if (state.deletedAtMs !== null) return revived(state, message, context);
-      const { pauseAfterMs } = options;
-      const step = withLoss(state, receive(state, message, { context, pauseAfterMs }));
-      const event = alertOf({ before: state, after: step.state, cause: message.kind }, context);
-      if (event === undefined) return step;
-      const inserts = [...step.carries?.inserts ?? [], ...options.report(event, context)];
-      return { ...step, carries: { ...step.carries, inserts } };
+      const step = decide(state, message, context, options);
+      return { ...step, state: withRoundTime(step.state, context.nowMs) };
     },
     wakes: { wake: () => ({ kind: "wake" }), overdue: null },
   };
 }
 
+function decide(
+  state: WebhookState,
+  message: WebhookMessage,
+  context: ReducerContext,
+  { pauseAfterMs, report }: WebhookOptions,
+): WebhookStep {
+  if (message.kind === "reseal") return resealed(state, message);
+  if (message.kind === "round-done") {
+    return done({ ...state, unexpiring: message.unexpiring, roundAtMs: null });
+  }
+  if (message.kind === "wake" && (state.roundAtMs ?? Infinity) < (state.dueAtMs ?? Infinity)) {
+    return { state, effects: [nextRound(state)] };
+  }
+  if (state.deletedAtMs !== null) return revived(state, message, context);
+  const step = withLoss(state, receive(state, message, { context, pauseAfterMs }));
+  const event = alertOf({ before: state, after: step.state, cause: message.kind }, context);
+  if (event === undefined) return step;
+  const inserts = [...step.carries?.inserts ?? [], ...report(event, context)];
+  return { ...step, carries: { ...step.carries, inserts } };
+}
+
 function receive(
   state: WebhookState,
-  message: Exclude<WebhookMessage, { readonly kind: "reseal" }>,
+  message: Exclude<WebhookMessage, { readonly kind: "reseal" | "round-done" }>,
   { context, pauseAfterMs }: {
     readonly context: ReducerContext;
     readonly pauseAfterMs: number;
@@ -206,8 +222,8 @@ function revived(
     return { state, reply: MISSING, effects: [] };
   }
   const spec = { ...message.spec, name: state.spec.name, secret: message.spec.secret };
-  const { next, turn } = state;
-  const again = { ...newWebhook(spec, nowMs), next, cursor: next, turn: turn + 1 };
+  const { next, turn, unexpiring } = state;
+  const again = { ...newWebhook(spec, nowMs), unexpiring, next, cursor: next, turn: turn + 1 };
   return { ...done(again), carries: { body: encodeSpec(spec) } };
 }
 

@@ -262,7 +262,7 @@ Deno.test("that alert says how it ends, and is closed unless something was repai
   const spec = webhookSpec({ url: "https://example.com/other" });
   assertEndings(refusedForAnHour, [
     ["resolved", /has accepted/, (hook) => hook.sent({ done: [1] })],
-    ["closed", /have expired/, (hook) => hook.sent({ done: [1], expired: 1 })],
+    ["closed", /were dropped/, (hook) => hook.sent({ done: [1], expired: 1 })],
     ["closed", /skipped/, (hook) => hook.receive({ kind: "seek", sequence: 3 })],
     ["resolved", /replay.* again$/, (hook) => hook.receive({ kind: "seek", sequence: 1 })],
     ["resolved", /resumed.* again$/, (hook) => hook.receive({ kind: "resume" })],
@@ -290,4 +290,23 @@ Deno.test("after a resume, a refused event has its whole time again", () => {
   assert.deepEqual(alertsOf(hook), ["firing", "resolved"]);
   hook.sent({ unsent: [REFUSED], failure: FAILURE }, NOW_MS + 2 * HOUR_MS);
   assert.deepEqual(alertsOf(hook), ["firing", "resolved", "firing"]);
+});
+
+Deno.test("the waiting events of 0.10.0 lose their expiry, and those beyond the bound get one (webhook.WH6)", () => {
+  const draft = draftOfWebhook(webhookState({ cursor: 5, next: 8, paused: "asked" }));
+  const { unexpiring: _, roundAtMs: _at, ...old } = JSON.parse(draft.head);
+  const head = JSON.stringify(old);
+  const hook = setup(decodeWebhook({ ...draft, head, shard: 0 as ShardId, version: 1 }));
+  const round = () => {
+    const [effect] = hook.receive({ kind: "wake" }).effects;
+    assert.ok(effect?.kind === "expiry-round");
+    hook.receive({ kind: "round-done", unexpiring: effect.unexpiring });
+    assert.equal(hook.state.roundAtMs, null);
+    return effect.events.map(({ sequence, isWaiting }) => `${sequence} ${isWaiting}`);
+  };
+  assert.equal(hook.news(1).carries?.inserts?.[0]?.index.expireAtMs, null);
+  assert.deepEqual(round(), ["5 true", "6 true", "7 true"]);
+  hook.state = { ...hook.state, next: 5 + BACKLOG_MAX };
+  hook.news(2);
+  assert.deepEqual(round(), ["5 false", "6 false"]);
 });

@@ -13,7 +13,7 @@ import { type Content, decoded, withFields } from "../../runtime/unreadable.ts";
 import { sequencesOf } from "./aside.ts";
 import { keptEventId, webhookActorId, webhookNameOf } from "./ids.ts";
 import type { WebhookEvent } from "./event.ts";
-import { EVENTS_KEPT_MS, WEBHOOK_KEPT_MS, type WebhookSpec, type WebhookState } from "./state.ts";
+import { WEBHOOK_KEPT_MS, type WebhookSpec, type WebhookState } from "./state.ts";
 
 /** `Snapshot.kind` of a webhook. */
 export const WEBHOOK_KIND = "webhook";
@@ -37,6 +37,8 @@ export function newWebhook(spec: WebhookSpec, nowMs: number): WebhookState {
     cursor: 1,
     ahead: [],
     aside: [],
+    unexpiring: { from: 1, aside: [] },
+    roundAtMs: null,
     dueAtMs: null,
     tries: 0,
     failingSinceMs: null,
@@ -60,7 +62,11 @@ export function draftOfWebhook(state: WebhookState): Omit<Draft, "shard"> {
 }
 
 /** A webhook's head. */
-interface Head extends Omit<WebhookState, "spec" | "createdAtMs" | "aside"> {
+interface Head
+  extends Omit<WebhookState, "spec" | "createdAtMs" | "aside" | "unexpiring" | "roundAtMs"> {
+  /** Both are absent if a version up to 0.10.0 has stored it, whose events all have an expiry. */
+  readonly unexpiring?: WebhookState["unexpiring"];
+  readonly roundAtMs?: number | null;
   /** Absent: no event is aside. */
   readonly place?: Pick<WebhookState, "cursor" | "ahead" | "aside" | "turn">;
 }
@@ -72,7 +78,7 @@ function firstUndelivered({ cursor, aside }: Pick<WebhookState, "cursor" | "asid
 
 /** What changes of it. */
 export function encodeWebhook({ spec, createdAtMs: _, aside, ...rest }: WebhookState): Stored {
-  const { deletedAtMs, dueAtMs, cursor, ahead, turn } = rest;
+  const { deletedAtMs, dueAtMs, roundAtMs, cursor, ahead, turn } = rest;
   const place = { cursor, ahead, aside, turn };
   const head: Head = aside.length === 0
     ? rest
@@ -80,10 +86,10 @@ export function encodeWebhook({ spec, createdAtMs: _, aside, ...rest }: WebhookS
   return {
     head: JSON.stringify(head),
     index: {
-      wakeAtMs: dueAtMs,
+      wakeAtMs: roundAtMs === null ? dueAtMs : Math.min(roundAtMs, dueAtMs ?? Infinity),
       lane: laneOfWebhook(spec.name),
       rank: 0,
-      expireAtMs: deletedAtMs === null ? null : deletedAtMs + WEBHOOK_KEPT_MS,
+      expireAtMs: deletedAtMs === null || roundAtMs !== null ? null : deletedAtMs + WEBHOOK_KEPT_MS,
       labels: [LABEL_WEBHOOK],
       tally: WEBHOOK_KIND,
     },
@@ -104,7 +110,8 @@ export function decodeWebhook({ id, head, body, createdAtMs }: Snapshot): Webhoo
     const { place, ...rest } = JSON.parse(head) as Head;
     withFields(rest, { next: "number", cursor: "number", ahead: "array", turn: "number" });
     const holds = place?.turn === rest.turn && firstUndelivered(place) === rest.cursor;
-    return { ...rest, aside: [], ...holds && place, spec, createdAtMs };
+    const { unexpiring = { from: rest.next, aside: [] }, roundAtMs = null } = rest;
+    return { ...rest, unexpiring, roundAtMs, aside: [], ...holds && place, spec, createdAtMs };
   });
 }
 
@@ -121,7 +128,9 @@ export function deletedWebhook(
     batch: 1,
     secret: { kind: "text", text: "" },
   };
-  return draftOfWebhook({ ...newWebhook(spec, nowMs), next, cursor: next, deletedAtMs: nowMs });
+  // Any of its events may lack an expiry.
+  const deleted = { next, cursor: next, deletedAtMs: nowMs, roundAtMs: nowMs };
+  return draftOfWebhook({ ...newWebhook(spec, nowMs), ...deleted });
 }
 
 /** What is inserted for `event`, which `webhook` counts as `sequence`. */
@@ -139,7 +148,7 @@ export function draftOfEvent(
     createdAtMs: nowMs,
     head: "null",
     body: JSON.stringify(event),
-    index: passiveIndexing(KEPT_EVENT_KIND, { expireAtMs: nowMs + EVENTS_KEPT_MS }),
+    index: passiveIndexing(KEPT_EVENT_KIND, { expireAtMs: null }), // (webhook.WH6)
   };
 }
 

@@ -3,7 +3,7 @@
  * @module
  */
 import type { WebhookEvent } from "./event.ts";
-import type { WebhookSpec } from "./state.ts";
+import type { Unexpiring, WebhookSpec } from "./state.ts";
 
 /** Why a delivery did not get through. */
 export interface DeliveryFailure {
@@ -46,6 +46,8 @@ export type WebhookMessage =
   /** Events for it, in their order. */
   | { readonly kind: "news"; readonly events: readonly WebhookEvent[] }
   | DeliveryResult
+  /** All events of an `ExpiryRound` have been told. */
+  | { readonly kind: "round-done"; readonly unexpiring: Unexpiring }
   /** Other settings; a secret of null: it stays. */
   | { readonly kind: "put"; readonly spec: WebhookTerms }
   /** The same settings with their secrets in another form, if it still has those of `from`. */
@@ -70,10 +72,20 @@ export type WebhookReply =
 /** What it asks of the world. */
 export type WebhookEffect =
   | Delivery
+  | ExpiryRound
   /** Tell that all its events wait: no more can be set aside, or the receiver has taken none for several turns. */
   | { readonly kind: "stalled" | "failing"; readonly name: string; readonly problem: string }
   /** Tell that it has given up events, `lost` in all by now. */
   | { readonly kind: "lost"; readonly name: string; readonly lost: number };
+
+/** Tell these events whether they wait, then answer with `round-done`. */
+export interface ExpiryRound {
+  readonly kind: "expiry-round";
+  readonly name: string;
+  readonly events: readonly { readonly sequence: number; readonly isWaiting: boolean }[];
+  /** As it is afterwards. */
+  readonly unexpiring: Unexpiring;
+}
 
 /** Send these events, then answer with `sent`. */
 export interface Delivery {

@@ -36,6 +36,14 @@ export interface AsideJob {
   readonly isOverdue?: true;
 }
 
+/** The events that are stored without an expiry. */
+export interface Unexpiring {
+  /** This one, and all later ones. */
+  readonly from: number;
+  /** Earlier ones, ascending. */
+  readonly aside: readonly number[];
+}
+
 /** A webhook. Events are numbered from 1 as they come; those from `cursor` to before `next` are to be sent. */
 export interface WebhookState {
   readonly spec: WebhookSpec;
@@ -49,6 +57,9 @@ export interface WebhookState {
   /** Numbers after `cursor` that the receiver has taken already, or that are aside, ascending. */
   readonly ahead: readonly number[];
   readonly aside: readonly AsideJob[];
+  readonly unexpiring: Unexpiring;
+  /** When it next changes the expiry of events, ms; null: only those that wait have none. */
+  readonly roundAtMs: number | null;
   /** When it sends next, ms; null: there is nothing to send, or it is paused. */
   readonly dueAtMs: number | null;
   /** Failures since the last success. */
@@ -57,7 +68,7 @@ export interface WebhookState {
   readonly failingSinceMs: number | null;
   readonly lastError: { readonly message: string; readonly atMs: number } | null;
   readonly deliveredAtMs: number | null;
-  /** Events that were given up unsent: too many waited, or for too long. */
+  /** Events that were given up unsent: too many waited, or they were no longer stored. */
   readonly lost: number;
   /** One more whenever it is told where to go on, or otherwise: what was under way counts no more. */
   readonly turn: number;
@@ -66,7 +77,7 @@ export interface WebhookState {
 
 /** Events that wait for one receiver; beyond it the oldest are given up. An hour at 25 events a second. */
 export const BACKLOG_MAX = 100_000;
-/** How long events are kept for their receiver and for replays, ms. */
+/** How long after their creation events are kept for replays, ms. Those that wait stay longer (webhook.WH6). */
 export const EVENTS_KEPT_MS = 3 * 86_400_000;
 /** Events of one turn of sending: as many may be sent again after a crash. */
 export const TURN_EVENTS_MAX = 100;

@@ -29,7 +29,8 @@ export const webhookResponseSchema = z.strictObject({
   sequence: z.int().meta({ description: "The sequence number of the webhook's latest event." }),
   waiting: z.int().meta({ description: "Events that have not been delivered yet." }),
   lost: z.int().meta({
-    description: "Events that were dropped because the backlog was too large or too old.",
+    description:
+      "Events that were dropped because the backlog was too large, or a replay no longer found them.",
   }),
   createdAt: moment,
   deliveredAt: moment.nullable(),

@@ -4,6 +4,7 @@
  * Intuition: as with calendars, changes are questions to the actor, and what was committed goes into the cache.
  * @module
  */
+import { sequencesOf } from "../../actors/webhook/aside.ts";
 import {
   decodeWebhook,
   draftOfWebhook,
@@ -140,17 +141,24 @@ export class Webhooks {
   }
 
   /** The number of the first kept event that came at or after `atMs`; they came in the order of their numbers. */
-  async #firstFrom({ spec, next }: WebhookState, atMs: number): Promise<number> {
+  async #firstFrom({ spec, next, aside }: WebhookState, atMs: number): Promise<number> {
     const id = webhookActorId(spec.name);
-    let [low, high] = [Math.max(1, next - BACKLOG_MAX), next];
-    while (low < high) {
-      const middle = Math.floor((low + high) / 2);
-      const event = await this.deps.system.read(keptEventId(id, middle));
-      // What is kept no longer came before everything that is.
-      if (event === undefined || event.createdAtMs < atMs) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    const firstOf = async (sequences: readonly number[]) => {
+      let [low, high] = [0, sequences.length];
+      while (low < high) {
+        const middle = Math.floor((low + high) / 2);
+        const event = await this.deps.system.read(keptEventId(id, sequences[middle]!));
+        if (event === undefined || event.createdAtMs < atMs) low = middle + 1;
+        else high = middle;
+      }
+      return sequences[low] ?? next;
+    };
+    // What is kept no longer came before everything that is, except for the events that are aside.
+    const length = Math.min(next - 1, BACKLOG_MAX);
+    return Math.min(
+      await firstOf(Array.from({ length }, (_, at) => next - length + at)),
+      await firstOf(sequencesOf(aside).sort((one, other) => one - other)),
+    );
   }
 
   async #ask(name: string, message: WebhookMessage): Promise<WebhookOutcome> {

@@ -27,6 +27,7 @@ import {
   type Delivery,
   type DeliveryFailure,
   type DeliveryResult,
+  type ExpiryRound,
   tellsToStop,
   type Unsent,
   type WebhookEffect,
@@ -54,10 +55,10 @@ const EXCERPT_CHARS_MAX = 200;
 /** The receiver is no more: 410 Gone. */
 const GONE = 410;
 const REFUSED =
-  "a webhook's receiver takes other events, but not those of this job; they are retried for " +
-  "three days and then dropped, so make it answer them with 2xx";
-const LOST = "a webhook has dropped events that waited for three days, or because too many " +
-  "waited; resume it if it is paused, and make its receiver answer with 2xx";
+  "a webhook's receiver takes other events, but not those of this job; they are retried until " +
+  "it answers them with 2xx, or a replay skips them";
+const LOST = "a webhook has dropped events, because too many waited or they were no longer " +
+  "stored; resume it if it is paused, and make its receiver answer with 2xx";
 const ALL_WAIT = {
   stalled: "all events of a webhook wait, because its receiver refuses more of them than can be " +
     "set aside; make it answer them with 2xx",
@@ -110,7 +111,7 @@ export class WebhookDeliveryDriver {
   constructor(private readonly options: WebhookDeliveryOptions) {}
 
   /** Performs what a webhook asked for (actor.B2). */
-  perform(effect: WebhookEffect): void {
+  perform(effect: Exclude<WebhookEffect, ExpiryRound>): void {
     if (effect.kind === "lost") {
       return this.#warn(LOST, { event: "webhook.lost", webhook: effect.name, lost: effect.lost });
     }

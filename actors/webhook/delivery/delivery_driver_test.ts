@@ -45,7 +45,10 @@ function setup() {
     for (const draft of carries?.inserts ?? []) {
       kept.set(draft.id, { ...draft, shard: 0 as ShardId, version: 1 });
     }
-    for (const effect of effects) driver.perform(effect);
+    for (const effect of effects) {
+      if (effect.kind !== "expiry-round") driver.perform(effect);
+      else sent.resolve({ kind: "round-done", unexpiring: effect.unexpiring });
+    }
   };
   let sent = Promise.withResolvers<WebhookMessage>();
   const clock = new VirtualClock(NOW_MS);
