@@ -27,6 +27,7 @@ import { passOnKey } from "./submitting/inherited_keys.ts";
 import { warnOfReplayedOrder } from "./submitting/replayed_order.ts";
 import type { JobTerms } from "./terms.ts";
 import { parkOrRelease } from "./upfront.ts";
+import { releaseChildren } from "./waits/held_parent.ts";
 import { decideSuccessor } from "./waits/key_signals.ts";
 import { BY_MAX_FAILURES, BY_PARENT, withRecheck } from "./waits/outbox.ts";
 import { keepPace } from "./waits/pace.ts";
@@ -71,6 +72,8 @@ const STAGES: readonly Stage[] = [
   routeNewJobs,
   // A commit has room for only so many inserts, and an ordered key can do without its entry. So these come last.
   joinOrLeaveKey,
+  // This follows `joinOrLeaveKey`, which decides whether the job is held.
+  releaseChildren,
   // A new job needs its key from `passOnKey` to take a place.
   holdNewJobs,
   // This needs the tickets from `holdNewJobs`.

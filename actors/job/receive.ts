@@ -34,6 +34,7 @@ import { withTombstone } from "./tombstone.ts";
 import { joinFlow, mustPark, parkInsteadOfStart, release } from "./upfront.ts";
 import { childrenEnded, fill } from "./waits/children.ts";
 import { storeCursor } from "./waits/cursors.ts";
+import { holdChildren } from "./waits/held_parent.ts";
 import { passedOn, receiveKeySignals } from "./waits/key_signals.ts";
 import { putOffAgain, takePace } from "./waits/pace.ts";
 import { repairItems } from "./waits/repair.ts";
@@ -95,6 +96,8 @@ export function receive(
         { before: job, children: message.windingDown },
         context,
       );
+    case "hold-children":
+      return holdChildren(job, message, context);
     case "children-stopped":
       return childrenStopped(job, message);
     case "pace":

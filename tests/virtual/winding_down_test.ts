@@ -12,6 +12,7 @@ const path = (id: string) => `/job/${encodeURIComponent(id)}`;
 /** A node with an ordered queue. A worker that the test plays runs the jobs of `greet`. */
 async function shop() {
   const seat = { of: null as string | null };
+  const flaky = { runs: 0 };
   const handlers: readonly JobDefinition<never>[] = [
     {
       name: "book",
@@ -41,6 +42,15 @@ async function shop() {
       },
     },
     { name: "caller", run: (ctx) => ctx.call("greet", null) },
+    { name: "flaky-caller", run: (ctx) => ctx.call("flaky", null, { retry: { attempts: 1 } }) },
+    {
+      name: "flaky-fan-out",
+      async run(ctx) {
+        const options = { name: "items", retry: { attempts: 1 } };
+        if ((await ctx.callEach("flaky", [1], options)).failed > 0) throw declined();
+      },
+    },
+    { name: "flaky", run: () => ++flaky.runs === 1 ? Promise.reject(declined()) : null },
     { name: "racer", run: (ctx) => Promise.race([ctx.call("greet", null), ctx.sleep(SPAN_MS)]) },
     { name: "racers-caller", run: (ctx) => ctx.call("racer", null) },
     {
@@ -74,6 +84,7 @@ async function shop() {
   return {
     ...node,
     seat,
+    flaky,
     worker,
     submit,
     statusOf: async (line: string, body?: Json) => (await node.until(node.send(line, body))).status,
@@ -205,6 +216,33 @@ for (const [kind, key] of Object.entries(KEYS)) {
     assert.equal(await stateOf(next.id), "completed");
   });
 }
+
+const RETRIES = { "flaky-caller": {}, "flaky-fan-out": { fromStep: "items", onlyFailed: true } };
+
+for (const [name, retry] of Object.entries(RETRIES)) {
+  Deno.test(`the child of a retried ${name} waits for its parent's turn`, async () => {
+    const { ask, flaky, pass, stateOf, submit } = await shop();
+    const first = await submit({ name, ...ORDERED });
+    const holder = await submit({ name: "waits", ...ORDERED });
+    await pass(1_000);
+    await ask(`POST ${path(first.id)}/retry`, retry);
+    await pass(name === "flaky-caller" ? 11 * MINUTE_MS : 1_000);
+    assert.equal(flaky.runs, 1);
+    await ask(`POST ${path(holder.id)}/signal/go`, {});
+    await pass(500);
+    assert.deepEqual([await stateOf(first.id), flaky.runs], ["completed", 2]);
+  });
+}
+
+Deno.test("a purge of queued jobs only cancels one whose children a key waits for", async () => {
+  const { ask, job, pass, submit, worker } = await shop();
+  const { id } = await submit({ name: "caller", ...ORDERED });
+  only(await worker.poll());
+  await pass(1_000);
+  const answer = await ask<Json>("POST /jobs/purge", { name: "caller", queued: true });
+  assert.match(JSON.stringify(answer.warnings), /children that a key waits for/);
+  assert.equal((await job(id)).state, "cancelled");
+});
 
 Deno.test("a successor waits for the child that its predecessor leaves", async () => {
   const { all, job, leaveChild, pass, stateOf, submit } = await shop();

@@ -41,6 +41,7 @@ import { decodeBody, encodeBody } from "../stored/body.ts";
 import { largeChars, largeInputChars } from "../value_limit.ts";
 import { WaitsChange } from "./change.ts";
 import { awaitedFanOuts } from "./fan_out_counts.ts";
+import { isHeldParent } from "./held_parent.ts";
 import { attachedChildrenOf, childRetryTimeOf, draftOfChildNews } from "./outbox.ts";
 import {
   type ChildEnd,
@@ -299,6 +300,7 @@ export function stepOf(
       const job = { queue, ...(namespaces && { namespaces }), ...(limits && { limits }) };
       const repair = hasOldOutcome(fanOut, created) && fanOut.repair;
       vacancy = { base, created, page, pageStart, room, isIdle, job, ...(repair && { repair }) };
+      if (isHeldParent(change.job)) vacancy = { ...vacancy, isHeld: true };
     } else if (change.mayWrite(change.history) && change.job.state !== "completed") {
       change.settle(change.isSuspended); // (waits.W3)
       endFanOut(change, wait, fanOut);

@@ -58,6 +58,8 @@ export interface ChildNews {
   readonly over?: { readonly jobId: ActorId; readonly key: ActorId } | undefined;
   /** A job that has been winding down for long (waits.WD3). */
   readonly recheck?: ActorId | undefined;
+  /** A job whose children may still wait for its turn. The rest of the entry is for nodes that ignore this (waits.HP2). */
+  readonly remind?: ActorId | undefined;
   readonly cancel?: readonly ActorId[] | undefined;
   /** A parent with a fan-out that has just been stopped. */
   readonly revoke?: ActorId | undefined;

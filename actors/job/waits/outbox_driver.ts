@@ -36,11 +36,12 @@ import {
   skippedEndOf,
 } from "./outbox.ts";
 import { isRetrying, pacesOf } from "./pace.ts";
+import { isHeldParent } from "./held_parent.ts";
 import { readItems, readRepairedItems } from "./repair_driver.ts";
 import { type ChildEnd, fanOutJournalsOf, isUndoing, type Vacancy } from "./state.ts";
 import { nextUndoOf } from "./undo.ts";
 import { readUndo } from "./undo_driver.ts";
-import { needsRecheck, undoersOf } from "./winding_down.ts";
+import { isWindingDown, needsRecheck, undoersOf } from "./winding_down.ts";
 import { readFirstAtWork, readProgress } from "./winding_down_driver.ts";
 
 /** What one job is told. */
@@ -52,7 +53,7 @@ type Item =
     readonly isWindingDown: boolean;
     readonly place: Place | undefined;
   }
-  | { readonly kind: "fill" | "cancel" | "check" | "recheck" }
+  | { readonly kind: "fill" | "cancel" | "check" | "recheck" | "remind" }
   | { readonly kind: "over"; readonly key: ActorId }
   | { readonly kind: "revoke"; readonly stopLine: string | undefined }
   | { readonly kind: "item"; readonly child: ActorId }
@@ -99,6 +100,7 @@ export class ChildNewsDriver {
       else if (item.kind === "pass-on") await this.#options.passOnSignals(id);
       else if (item.kind === "over") this.#options.tellKey(item.key, id);
       else if (item.kind === "recheck") await this.#recheck(id);
+      else if (item.kind === "remind") await this.#remind(id);
       else if (item.kind === "drop") await this.#drop(id, item.streams);
     }
     if (items.some(({ kind }) => kind === "check")) {
@@ -180,10 +182,29 @@ export class ChildNewsDriver {
     if (first !== undefined) await this.#recheck(first.id);
     const lost: ChildEnd[] = [];
     for (const jobId of undoersOf(job)) {
-      if (await this.#read(jobId) !== undefined) continue;
-      lost.push({ jobId, state: "cancelled", error: cancelledError(jobId, "deleted") });
+      const child = await this.#read(jobId);
+      if (child === undefined) {
+        lost.push({ jobId, state: "cancelled", error: cancelledError(jobId, "deleted") });
+      } else if (child.finishedAtMs !== null && !isWindingDown(child)) {
+        lost.push(endOf(jobId, child));
+      }
     }
     await this.#tellParent(id, lost);
+  }
+
+  /** (waits.HP2) */
+  async #remind(id: ActorId): Promise<void> {
+    if (await this.#holdsChildren(id, { isReminder: true })) return;
+    const job = await this.#read(id);
+    if (job?.finishedAtMs !== null) return;
+    const children = attachedChildrenOf(job.waits);
+    await forChildren(job.waits, children, (child) => this.#retry(child, { parent: id }));
+    await this.#tellParent(id, [], { mustFill: true });
+  }
+
+  /** (waits.HP1) */
+  async #holdsChildren(id: ActorId, terms: { readonly isReminder?: true } = {}): Promise<boolean> {
+    return (await this.#send(id, { kind: "hold-children", ...terms }))?.kind === "done";
   }
 
   async #retry(id: ActorId, terms: ChildRetry): Promise<void> {
@@ -207,8 +228,17 @@ export class ChildNewsDriver {
     if (isUnstarted && childrenToSkipOf(before?.waits).includes(id)) { // (waits.MF1)
       return await this.#tellParent(parentId, [skippedEndOf(id, child)], { isRetry: true });
     }
-    // The parent's key may have gone to its next job.
-    if (before!.finishedAtMs !== null && !isUndoing(before!) && !awaited.detached) return;
+    // Another job may have the parent's key.
+    if (!awaited.detached && before!.finishedAtMs !== null) {
+      if (!isUndoing(before!)) return;
+      if (child?.state === "cancelled" && !isWindingDown(child)) {
+        return await this.#tellParent(parentId, [endOf(id, child)], { isRetry: true });
+      }
+    } else if (!awaited.detached && isHeldParent(before!)) {
+      // It may have got its turn meanwhile, or ended.
+      if (await this.#holdsChildren(parentId)) return;
+      return await this.#retryIfAwaited(id, { parent: parentId, keepsFailed });
+    }
     const atMs = childRetryTimeOf(before);
     const reply = await this.#send(id, {
       kind: "retry",
@@ -273,6 +303,7 @@ export class ChildNewsDriver {
     if (next?.undoes) await this.#undoNext(id);
     if (hasLeftChildren && !isRetry) await this.#checkLeftChildren(id);
     while (next?.vacancy) {
+      if (next.vacancy.isHeld && await this.#holdsChildren(id)) return;
       const items = await this.#nextItems(id, next.vacancy);
       if (items === undefined && (mustFill || next.vacancy.isIdle)) {
         throw new Error("a quota is full, or a purged child still has its id");
@@ -362,6 +393,7 @@ function itemsOf(
   news: ChildNews,
   { atMs }: { readonly atMs: number },
 ): readonly OutboxItem<Item>[] {
+  if (news.remind) return [{ to: news.remind, item: { kind: "remind" } }];
   const { ended, fill, cancel = [], revoke, stopLine, retry, drop, check = [], passOn } = news;
   const { item, over, recheck, readsLarge } = news;
   const size = readsLarge && { isLarge: true };

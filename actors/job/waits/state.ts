@@ -335,6 +335,8 @@ export interface JobWaits {
   readonly heldSinceMs?: number | undefined;
   /** The changes of its code that an operator has accepted, as their mismatches have named them. */
   readonly accepted?: readonly string[] | undefined;
+  /** Its children wait for its turn (held_parent.ts). */
+  readonly holdsChildren?: true | undefined;
   /** It keeps its checkpoint for good. */
   readonly checkpointFinal?: true | undefined;
   /** Its handler can only wait, and has received every outcome. The next one makes the job due. */
@@ -483,6 +485,8 @@ export function nextTimeMs(waits: JobWaits): number {
 export interface Vacancy extends Pick<FanOut, "created" | "page" | "pageStart" | "repair"> {
   readonly base: ActorId;
   readonly room: number;
+  /** Its job waits for its turn (held_parent.ts). */
+  readonly isHeld?: true;
   /** It has no unfinished child. */
   readonly isIdle: boolean;
   /** For the quotas. */

@@ -6,7 +6,9 @@
  * @module
  */
 import { JOB_KIND } from "../../../actors/job/codec.ts";
+import { attachedChildrenOf } from "../../../actors/job/waits/outbox.ts";
 import { isUndoing } from "../../../actors/job/waits/state.ts";
+import { holdsKey } from "../../../actors/job/waits/winding_down.ts";
 import type { JobMessage, JobReply } from "../../../actors/job/messages.ts";
 import { unanswered } from "../../../runtime/actor/unanswered.ts";
 import type { ActorId } from "../../../runtime/ids.ts";
@@ -23,9 +25,11 @@ import type { KnownJob } from "./surroundings.ts";
 /** The `cancelledBy` of a dependent that a purge has cancelled. Its later batches know the job by that. */
 export const BY_PURGE = "(purged parent)";
 
-/** Tells whether the job would have steps to undo if it were cancelled, which it needs its record for. */
-export function wouldUndo({ job: { finishedAtMs, waits } }: KnownJob): boolean {
-  return finishedAtMs === null && isUndoing({ state: "cancelled", waits });
+/** Tells whether the job would wind down if it were cancelled, which it needs its record for. */
+export function wouldWindDown({ job, job: { finishedAtMs, waits } }: KnownJob): boolean {
+  if (finishedAtMs !== null) return false;
+  const leavesChildren = job.leftChildren !== undefined || attachedChildrenOf(waits).length > 0;
+  return isUndoing({ state: "cancelled", waits }) || holdsKey(job) && leavesChildren;
 }
 
 export class Execution {
@@ -54,7 +58,7 @@ export class Execution {
   /** Returns the jobs that are gone. */
   async purge(steps: readonly Step[]): Promise<ActorId[]> {
     const { filter, onBehalfOf } = this.request;
-    const ready = steps.filter((step) => !this.unmet.has(step) && !wouldUndo(step.known));
+    const ready = steps.filter((step) => !this.unmet.has(step) && !wouldWindDown(step.known));
     for (const group of groupsOf(ready, ({ known }) => known.chars)) {
       const outcomes = await purgeJobs(this.system, group.map(({ known }) => known.id), onBehalfOf)
         .catch((error) => group.map(() => unknownAfter(error)));

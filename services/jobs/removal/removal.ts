@@ -21,7 +21,7 @@ import { bulkListWarningsOf } from "../list_warnings.ts";
 import { purgeJob, type PurgeOutcome, refusalOfFlow } from "../purge.ts";
 import type { BulkRequest, RequestedBy, Unmet } from "../requests.ts";
 import { eraseInFlow } from "./erasure.ts";
-import { BY_PURGE, Execution, wouldUndo } from "./execution.ts";
+import { BY_PURGE, Execution, wouldWindDown } from "./execution.ts";
 import { awaitEnds, wouldEnd } from "./flow_ends.ts";
 import type { Receipts } from "../submit/receipts.ts";
 import { Passes } from "./passes.ts";
@@ -306,7 +306,7 @@ export class Removal {
   #whyKept(known: KnownJob): "keptByFlow" | "undoing" | undefined {
     if (this.request.command !== "purge" || !this.request.filter.queued) return;
     if (this.#keepers.has(known.job.spec.flowId ?? "")) return "keptByFlow";
-    return wouldUndo(known) ? "undoing" : undefined;
+    return wouldWindDown(known) ? "undoing" : undefined;
   }
 
   /** The warnings about what a purge leaves of the job itself. */

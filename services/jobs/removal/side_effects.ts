@@ -22,8 +22,9 @@ export const REMOVAL_WARNINGS = {
     "of them may start before they are cancelled. To prevent that, pause the queue first",
   wakesParents: "parent jobs get the error of their deleted child. Unless they catch it, they " +
     "fail and run their undos",
-  undoing: "jobs with steps to undo are cancelled, but not deleted: purge them when their undos " +
-    "have run",
+  undoing:
+    "jobs with steps to undo, or with children that a key waits for, are cancelled, but not " +
+    "deleted: purge them when those have ended",
   flowGoesOn:
     "ordinary flows go on with the compensations of these jobs, or with jobs that ignore " +
     "their failure. To prevent that, cancel the flows instead",

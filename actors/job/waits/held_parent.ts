@@ -1,0 +1,60 @@
+/**
+ * HeldParent: a job that is retried takes the last place of its ordered key, and its attached children wait with it.
+ *
+ * Intuition: children take no place, so they would run beside the job that has the turn. Whoever is about to retry or
+ * create one asks the job first. A held job notes that, and repeats the news when it is no longer held.
+ *
+ * Invariants: waits.HP1. A held job's attached children are neither retried nor created. waits.HP2. While they wait, the
+ * outbox has an entry for a later time with the same news, because a node of an earlier release repeats none.
+ * @module
+ */
+import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
+import type { ActorId } from "../../../runtime/ids.ts";
+import { isBlockedBy } from "../blockers.ts";
+import type { JobMessage } from "../messages.ts";
+import type { JobState } from "../state.ts";
+import {
+  type JobChange,
+  type JobStep,
+  refused,
+  unchanged,
+  withInserts,
+  withState,
+} from "../step.ts";
+import { largeInputChars } from "../value_limit.ts";
+import { attachedChildrenOf, type ChildNews, draftOfChildNews, hasLargeChild } from "./outbox.ts";
+
+/** How long after its creation that entry is told, ms (waits.HP2). */
+const REMINDER_AFTER_MS = 600_000;
+
+export function isHeldParent(job: JobState): boolean {
+  return job.finishedAtMs === null && job.waits !== undefined && isBlockedBy(job, "turn");
+}
+
+/** `hold-children`: refused if the job's children may go on (waits.HP1). */
+export function holdChildren(
+  job: JobState,
+  { isReminder }: Extract<JobMessage, { kind: "hold-children" }>,
+  { id, nowMs, nextVersion: version }: ReducerContext,
+): JobStep {
+  if (!isHeldParent(job)) return refused(job, "it doesn't wait for its turn");
+  if (job.waits!.holdsChildren && !isReminder) return unchanged(job);
+  const later = { from: id, nowMs: nowMs + REMINDER_AFTER_MS, version };
+  return withInserts(unchanged({ ...job, waits: { ...job.waits!, holdsChildren: true } }), [
+    draftOfChildNews(later, { ...newsFor(id, job), remind: id }),
+  ]);
+}
+
+/** Lets the children go on when the job has its turn, or no place. */
+export function releaseChildren(step: JobStep, { context: { id, nowMs } }: JobChange): JobStep {
+  const job = step.state;
+  if (!job.waits?.holdsChildren || isHeldParent(job)) return step;
+  const released = withState(step, { ...job, waits: { ...job.waits, holdsChildren: undefined } });
+  // Without a version, because the commit may have other news of the job.
+  return withInserts(released, [draftOfChildNews({ from: id, nowMs }, newsFor(id, job))]);
+}
+
+function newsFor(id: ActorId, { waits, spec }: JobState): ChildNews {
+  const readsLarge = hasLargeChild(waits) || largeInputChars(spec) > 0 || undefined;
+  return { retry: { parent: id, children: attachedChildrenOf(waits) }, fill: id, readsLarge };
+}
