@@ -64,6 +64,22 @@ Deno.test("items from SQL", { ignore: !HAS_POSTGRES }, async (test) => {
     assert.deepEqual(jobs.flatMap(({ result }) => result), numbers(1, 1_200));
   });
 
+  await test.step("items with other options get another list", async () => {
+    await submitEach(
+      1,
+      6,
+      "queue => 'tags', options => jsonb_build_object('tags', array['user-' || n % 2])",
+    );
+    await untilRead(app);
+    const payloadsOf = async (tag: string) =>
+      (await client.list(`queue=tags&tag=${tag}`)).map(({ payload }) => payload);
+    assert.deepEqual([await payloadsOf("user-0"), await payloadsOf("user-1")], [[[2, 4, 6]], [[
+      1,
+      3,
+      5,
+    ]]]);
+  });
+
   await test.step("a granted role gives keys and sizes, or a whole list", async () => {
     await server.sql(
       `create role web login password 'w'; select orrery.grant_submit('web', '{keys}')`,
@@ -77,15 +93,6 @@ Deno.test("items from SQL", { ignore: !HAS_POSTGRES }, async (test) => {
     await untilRead(app);
     const jobs = await client.complete(await client.list("queue=keys"));
     assert.deepEqual(jobs.map(({ result }) => result).sort(), [[1, 3, 5], [2, 4, 6], [7, 8]]);
-  });
-
-  await test.step("the list's log names another wait once, however many items have it", async () => {
-    await submitEach(1, 1, "queue => 'waits'");
-    await submitEach(2, 50, `queue => 'waits', options => '{"collect": {"wait": "1s"}}'`);
-    await untilRead(app);
-    const [list] = await client.list("queue=waits");
-    const { lines } = await createClient({ url: node.url }).job(list!.id).logs();
-    assert.match(only(lines).text, /has another collect.wait/);
   });
 
   await test.step("a call without the key that its handler requires makes a failed job", async () => {

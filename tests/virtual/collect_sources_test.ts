@@ -97,6 +97,20 @@ Deno.test("redelivered messages join no list again, and new ones are no duplicat
   assert.ok(!events.includes("broker.duplicate"));
 });
 
+Deno.test("messages join no list that has other options", async () => {
+  const { payloadsOf } = await sourceOf(["1", "2"], {
+    async before({ submit }) {
+      await submit({
+        name: "index",
+        payload: 0,
+        delivery: "at-most-once",
+        collect: { wait: "1h" },
+      });
+    },
+  });
+  assert.deepEqual(await payloadsOf("index"), [[0], [1, 2]]);
+});
+
 Deno.test("a message that leaves no room for its list's brackets is unreadable (collect.L2)", async () => {
   const text = (bytes: number) => "x".repeat(bytes - 2);
   const fitting = text(VALUE_BYTES_MAX - 2);

@@ -6,6 +6,7 @@ import { NO_ITEMS } from "../../actors/job/collect/list.ts";
 import { ITEM_OPTION_ROWS, type ItemMeaning } from "../../actors/job/collect/option_table.ts";
 import { listKeyHash } from "../../actors/job/collect/receipts_driver.ts";
 import { SPEC_DEFAULTS } from "../../actors/job/spec.ts";
+import { UNIQUE_KEY_KIND } from "../../actors/unique/behaviour.ts";
 import { defineJob, type JobDefinition } from "../../mod.ts";
 import { sha256 } from "../../runtime/builtin_module_driver.ts";
 import { Fault } from "../../runtime/fault.ts";
@@ -142,9 +143,8 @@ Deno.test("a repetition is recognised whatever its options, and after its handle
   const post = async (key: string, job: Json = {}) => {
     const headers = { "content-type": "application/json", "idempotency-key": key };
     const body = JSON.stringify({ name: "greet", ...job });
-    const answer = await until(
-      world.gateway.fetch(new Request("http://localhost/job", { method: "POST", headers, body })),
-    );
+    const request = new Request("http://localhost/job", { method: "POST", headers, body });
+    const answer = await until(Promise.resolve(world.gateway.fetch(request)));
     return answer.ok ? (await answer.json()).id : answer.status;
   };
   await declare("old", 1);
@@ -282,6 +282,17 @@ Deno.test("a bulk action by a tag takes exactly the items that have it", async (
     const { jobs } = await ask<{ jobs: Json[] }>("GET /jobs?state=scheduled");
     assert.deepEqual(payloadsOf(jobs), ["[1]", "[2]"], line);
   }
+});
+
+Deno.test("a quarter of an hour after its purge, nothing is left of the key of a list with options", async () => {
+  const { world, ask, submit, pass, until } = await protocolNode();
+  const keys = async () =>
+    (await until(world.system.tallies(UNIQUE_KEY_KIND))).get(UNIQUE_KEY_KIND) ?? 0;
+  await submit({ tags: ["ann"], collect: { wait: "1d" } });
+  assert.equal(await keys(), 1);
+  await ask("POST /jobs/purge", { tag: "ann", queued: true });
+  await pass(HOUR_MS / 4);
+  assert.equal(await keys(), 0);
 });
 
 Deno.test("a bulk action by a search warns that it takes whole lists", async () => {

@@ -162,16 +162,24 @@ def test_the_handle_of_an_item_refuses_commands() -> None:
     asyncio.run(refuses_too())
 
 
+def test_items_with_other_options_get_another_list() -> None:
+    item: Any = {"name": uuid.uuid4().hex, "payload": 1, "collect": {"wait": "1h"}}
+    once = item | {"delivery": "at-most-once"}
+    with orrery.Client() as client:
+        ids = [outcome.id or "" for outcome in client.submit_many([item, once, item, once])]
+        assert ids[:2] == ids[2:]
+        lists = [client.job(one).cancel() for one in ids[:2]]
+        assert [one.raw["delivery"] for one in lists] == ["at-least-once", "at-most-once"]
+
+
 def test_submit_many_returns_the_warnings() -> None:
     name = uuid.uuid4().hex
-    item: Any = {"name": name, "payload": 1, "collect": {"wait": "1h"}}
+    plain: Any = {"name": name, "delay": "1h"}
     # A job with a key goes another way than the others.
     keyed: Any = {"name": name, "debounce": {"key": name, "wait": "1h"}}
+    idle = {"delivery": "at-most-once", "retry": {"attempts": 2}}
     with orrery.Client() as client:
-        outcomes = client.submit_many(
-            [item, item | {"priority": 5}, keyed, keyed | {"name": f"{name}-other"}]
-        )
+        outcomes = client.submit_many([plain, plain | idle, keyed, keyed | idle])
         assert [len(one.warnings) for one in outcomes] == [0, 1, 0, 1], outcomes
-        assert "another priority" in outcomes[1].warnings[0]
-        for one in outcomes[::2]:
+        for one in outcomes[:3]:
             client.job(one.id or "").cancel()
