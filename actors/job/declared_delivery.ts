@@ -2,8 +2,8 @@
  * DeclaredDelivery: a handler's `at-most-once` also holds for jobs that were accepted before it was known, such as those
  * of an older schedule.
  *
- * Invariant: job.DD1. It is stored with the job's first start, unless the job itself has asked for at-least-once, or for
- * retries. The job's log says when one of the two has prevailed over the other, whoever has submitted it.
+ * Invariant: job.DD1. It is stored with the job's first start, unless the job itself has asked for at-least-once. A
+ * request for retries beside at-most-once is refused; if the handler wasn't known then, the job is not retried.
  * @module
  */
 import { withBody } from "./commands/respec.ts";
@@ -29,26 +29,12 @@ export function withDeclaredDelivery(
 ): JobStep {
   const { spec } = job;
   const mustChange = spec.delivery === "at-least-once" && !spec.hasOwnDelivery &&
-    isUntouched(job) && runsAtMostOnce(spec) && !asksForRetries(spec.retry);
+    isUntouched(job) && runsAtMostOnce(spec);
   if (!mustChange) return start(job);
   return withBody(start({ ...job, spec: { ...spec, delivery: "at-most-once" } }));
 }
 
-/** The line for a job that runs again after an error or a loss, if this is the first time that it defies its handler. */
-export function repetitionLine(
-  { spec, counted, lost }: JobState,
-  { nowMs, terms }: Ending,
-): string | undefined {
-  const defies = counted + lost === 0 && !spec.hasOwnDelivery && asksForRetries(spec.retry) &&
-    terms.runsAtMostOnce(spec);
-  if (!defies) return undefined;
-  return `${
-    new Date(nowMs).toISOString()
-  } the job runs again although ${spec.name} is at-most-once, ` +
-    'because its own retry allows that. Remove retry, or add delivery: "at-least-once" if you mean that';
-}
-
-/** The line for an at-most-once job that its rules would retry, if one party has asked for both. */
+/** The line for an at-most-once job that its rules would retry: they were accepted before its handler was known, or are that handler's. */
 export function idleRetryLine(
   { spec }: JobState,
   { nowMs, terms, handlerAttempts = 1 }: Ending & {

@@ -48,7 +48,7 @@ import { withBody } from "./commands/respec.ts";
 import { nextRun, nextSpec } from "./continuing.ts";
 import type { BeginTrace } from "./job_trace.ts";
 import { encodeSpec } from "./codec.ts";
-import { idleRetryLine, repetitionLine, type RunsAtMostOnce } from "./declared_delivery.ts";
+import { idleRetryLine, type RunsAtMostOnce } from "./declared_delivery.ts";
 import { cancelLate, DEADLINE_ERROR_NAME, isPastCancelTime } from "./deadlines/cancel_after.ts";
 import { cancelAtMs } from "./deadlines/cancel_time.ts";
 import { expiryOf, isExpired, outlivedExpiryLine } from "./deadlines/expiry.ts";
@@ -483,7 +483,7 @@ function attemptFailed(
   const isUnlisted = verdict.kind === "give-up" && verdict.why === "not-listed";
   const step = how === "timeout" && isUnlisted && failures < job.spec.retry.attempts
     ? withLogLine(next, unlistedTimeoutLine(nowMs))
-    : withLogLine(next, verdict.kind === "give-up" ? undefined : repetitionLine(job, ending));
+    : next;
   if (job === ending.job) return step;
   return { ...step, carries: { ...step.carries, body: encodeSpec(job) } };
 }
@@ -531,7 +531,7 @@ function lost(ending: Ending, outcome: End<"lost">): JobStep {
   }
   const suspect = ran && { suspicion: afterLoss(job.suspicion, ran) };
   const patch = { ...AGAIN, ...past, ...suspect, ...laneAfter(ending), error: outcome.error };
-  return withLogLine(transitionTo(job, patch, ending), repetitionLine(job, ending));
+  return transitionTo(job, patch, ending);
 }
 
 function interrupted(ending: Ending, outcome: End<"interrupted">): JobStep {

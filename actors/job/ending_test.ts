@@ -281,12 +281,3 @@ Deno.test("a loss that a neighbour may have caused does not count against the jo
   const job = end({ ...LOST, shared: true }, jobIn("running", { lost: LOST_ATTEMPTS_MAX }));
   assert.deepEqual([job.state, job.lost, job.counted], ["pending", LOST_ATTEMPTS_MAX, 0]);
 });
-
-Deno.test("adopted() logs that a lost job runs again although its handler is at-most-once (job.DD1)", () => {
-  const job = jobIn("running", { spec: specOf({ retry: { ...specOf().retry, attempts: 7 } }) });
-  const other = { ...context, boot: "boot-2" as InstanceId };
-  const lines = (isAtMostOnce: boolean) =>
-    adopted(job, other, { ...PLAIN_TERMS, runsAtMostOnce: () => isAtMostOnce }).carries?.lines;
-  assert.match(String(lines(true)?.texts), /runs again although noop is at-most-once/);
-  assert.equal(lines(false), undefined);
-});

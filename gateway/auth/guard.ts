@@ -25,7 +25,6 @@ import {
 } from "./access_requirements.ts";
 import type { CallerServices } from "../../services/access/caller.ts";
 import type { DeclaredRetry } from "../../services/declarations/declarations.ts";
-import { defaultQueue, type JobDefaults } from "../jobs/job_request.ts";
 import { readCredentials } from "./credentials.ts";
 import { NO_VALID_KEY } from "../../services/keys/key_cache.ts";
 import type { KeyRing } from "../../services/keys/key_ring.ts";
@@ -62,7 +61,7 @@ const UNKNOWN = unauthorized("the API key is not recognized", { invalid: true })
 const EXPIRED = unauthorized("the key has expired", { invalid: true });
 
 /** What handlers declare, for the warnings of answers. */
-interface Handlers extends Pick<JobDefaults, "queueOf" | "optionsOf"> {
+interface Handlers {
   readonly declaredRetry: DeclaredRetry;
 }
 
@@ -159,15 +158,13 @@ export class Guard {
     const known = this.#callers.get(principal);
     if (known !== undefined) return known;
     const { jobs, schedules, flows } = servicesFor(principal, this.#services);
-    const { declaredRetry, queueOf, optionsOf } = this.#handlers;
+    const { declaredRetry } = this.#handlers;
     const caller: Caller = {
       jobs,
       schedules,
       flows,
       principal,
       declaredRetry: (name) => declaredRetry(name, principal.namespaces),
-      isAtMostOnce: (name, queue = defaultQueue(name, { queueOf, caller: principal })) =>
-        optionsOf?.(name, queue)?.delivery === "at-most-once",
       recheck: () => {
         if (principal.revoked?.aborted === true) return UNKNOWN;
         return this.#expired(principal) ? EXPIRED : this.#limit(principal);

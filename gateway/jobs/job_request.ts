@@ -5,7 +5,7 @@
  * @module
  */
 import { type JobSpec, type JobTemplate, QUEUE_DEFAULT } from "../../actors/job/spec.ts";
-import { RETRY_DEFAULT, type RetryPolicy } from "../../actors/job/spec.ts";
+import { RETRY_DEFAULT, RETRY_RULES, type RetryPolicy } from "../../actors/job/spec.ts";
 import {
   ITEM_OPTIONS,
   type ItemMeaning,
@@ -328,6 +328,11 @@ export function jobSpec(request: JobRequest, context: SpecContext): SpecResult {
   return { ok: true, spec: request.keyInherited ? { ...spec, keyOrigin: "submitter" } : spec };
 }
 
+/** A job is shown with its delivery and all retry rules, also if it never gets a retry, and may be sent back so. */
+function isCopy({ delivery, retry }: JobTemplateRequest): boolean {
+  return delivery !== undefined && RETRY_RULES.every((rule) => retry?.[rule] !== undefined);
+}
+
 /** Fills in every default but those of the time. The payload's nesting must be bounded. */
 export function jobTemplate(own: JobTemplateRequest, defaults: JobDefaults): TemplateResult {
   const queue = own.queue ?? defaultQueue(own.name, defaults);
@@ -347,8 +352,16 @@ export function jobTemplate(own: JobTemplateRequest, defaults: JobDefaults): Tem
   const standard = defaults.retryOf(request.name) ?? RETRY_DEFAULT;
   const rules = own.retry && inheritingByDefault(own.retry, own.metadata);
   const retry = rules === undefined ? standard : jobPolicy(rules, standard);
+  if (request.delivery === "at-most-once" && asksForRetries(retry) && !isCopy(own)) { // (job.DD1)
+    const who = own.delivery === undefined ? request.name : "this job";
+    return refused(
+      "retry",
+      `${who} is at-most-once, so it is never retried: remove retry, or set delivery: "at-least-once"`,
+      "invalid",
+    );
+  }
   const hasOwnDelivery = own.delivery === "at-least-once" &&
-    (!defaults.mayBeShown || declared?.delivery === "at-most-once");
+    (!defaults.mayBeShown || asksForRetries(retry) || declared?.delivery === "at-most-once");
   const template: JobTemplate = {
     name: request.name,
     payload,
@@ -364,7 +377,7 @@ export function jobTemplate(own: JobTemplateRequest, defaults: JobDefaults): Tem
       }),
       ...(request.sla?.cancelAfter !== undefined && { cancelAfterMs: request.sla.cancelAfter }),
     },
-    delivery: (asksForRetries(retry) ? own : request).delivery ?? "at-least-once", // (job.DD1)
+    delivery: request.delivery ?? "at-least-once",
     ...(hasOwnDelivery && { hasOwnDelivery }),
     tags: request.tags ?? [],
     retention: {
@@ -415,7 +428,7 @@ export function comparedPart(sent: unknown): object {
 }
 
 /** The queue of a job that names none. */
-export function defaultQueue(
+function defaultQueue(
   name: string,
   { queueOf, caller }: Pick<JobDefaults, "queueOf" | "caller">,
 ): string {

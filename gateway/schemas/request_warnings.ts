@@ -6,13 +6,7 @@
  * @module
  */
 import { FLOW_JOB_KEPT_MIN_MS } from "../../actors/flow/spec.ts";
-import {
-  asksForRetries,
-  droppedRules,
-  handlerPolicy,
-  jobPolicy,
-  type RetryRules,
-} from "../../actors/job/retry_policy.ts";
+import { droppedRules, type RetryRules } from "../../actors/job/retry_policy.ts";
 import type { JobSpec } from "../../actors/job/spec.ts";
 import {
   parseDuration,
@@ -22,7 +16,6 @@ import {
   TIMEOUT_UNIT,
   unitWarnings,
 } from "../../runtime/duration.ts";
-import { inheritingByDefault } from "../jobs/inherited_retry.ts";
 import { jobShape } from "../jobs/job_request.ts";
 import { FIELD_ERRORS_MAX } from "../limits.ts";
 
@@ -33,10 +26,6 @@ type Fields = Readonly<Record<string, unknown>> | null;
 /** A request as it was sent, with what people wrote. */
 interface Asked {
   readonly id?: unknown;
-  readonly name?: unknown;
-  readonly queue?: unknown;
-  readonly delivery?: unknown;
-  readonly metadata?: unknown;
   readonly retry?: Fields;
   readonly delay?: unknown;
   readonly expires?: unknown;
@@ -53,8 +42,6 @@ interface Asked {
 export interface KnownHandlers {
   /** The retry rules of this handler, if a node or a connected worker has it. */
   declaredRetry(name: string): RetryRules | undefined;
-  /** Tells whether the handler of such a job declares `at-most-once`. */
-  readonly isAtMostOnce?: ((name: string, queue: string | undefined) => boolean) | undefined;
 }
 
 /** Who has sent a request. */
@@ -68,7 +55,6 @@ export function senderOf(caller: KnownHandlers, { headers }: Request): Sender {
   if (!headers.get("user-agent")?.startsWith("orrery-go/")) return caller;
   return {
     declaredRetry: (name) => caller.declaredRetry(name),
-    isAtMostOnce: caller.isAtMostOnce,
     hasTypedDurations: true,
   };
 }
@@ -118,37 +104,6 @@ export function jobWarnings(job: unknown, sender: Sender, at = ""): readonly str
     ...retryMaxWarnings(`${at}retry.max`, retry?.max),
     ...ofSpan(`${at}retention.completed`, retention?.completed, RETENTION_UNIT),
     ...ofSpan(`${at}retention.failed`, retention?.failed, RETENTION_UNIT),
-    ...deliveryWarnings(job as Asked, sender).map((text) => at + text),
-    ...idleRetryWarnings(job as Asked, sender).map((text) => at + text),
-  ];
-}
-
-/** About retries that take a job out of its handler's `at-most-once` (job.DD1). The job may not be validated yet. */
-function deliveryWarnings(
-  { name, queue, retry, delivery, metadata }: Asked,
-  sender: Sender,
-): readonly string[] {
-  if (!retry || delivery !== undefined || typeof name !== "string") return NONE;
-  if (queue !== undefined && typeof queue !== "string") return NONE;
-  const given = sender.isAtMostOnce?.(name, queue) && jobShape.retry.safeParse(retry).data;
-  if (!given) return NONE;
-  if (!asksForRetries(jobPolicy(inheritingByDefault(given, metadata)))) return NONE;
-  return [
-    `retry: ${name} is at-most-once, but this job allows retries, so it may run more than once; ` +
-    'remove retry, or add delivery: "at-least-once" if you mean that',
-  ];
-}
-
-/** About retries that the job's own `at-most-once` rules out. The rules of a job that was shown and sent back are none. */
-function idleRetryWarnings({ name, retry, delivery }: Asked, sender: Sender): readonly string[] {
-  if (!retry || delivery !== "at-most-once" || typeof name !== "string") return NONE;
-  const given = jobShape.retry.safeParse(retry).data;
-  if (given?.attempts === undefined) return NONE;
-  const standard = handlerPolicy(sender.declaredRetry(name) ?? {});
-  if (!asksForRetries(jobPolicy(given, standard))) return NONE;
-  return [
-    "retry.attempts has no effect, because an at-most-once job is never retried automatically; " +
-    "remove retry or delivery",
   ];
 }
 

@@ -1,4 +1,4 @@
-/** A job's log says when `at-most-once` and `retry` contradict each other, also if no answer could warn of that. */
+/** `at-most-once` beside `retry`, for a job that a handler submits. */
 import assert from "node:assert/strict";
 import type { HandlerContext, JobDefinition } from "../../mod.ts";
 import { makeWorld } from "../../node/test_node/test_node.ts";
@@ -7,10 +7,9 @@ import { createClient } from "../../sdk/typescript/client.ts";
 
 const ONCE = { delivery: "at-most-once" } as const;
 const RETRY = { retry: { attempts: 3 } };
-const REPEATED = "the job runs again although pay is at-most-once";
 const NOT_RETRIED = "the job is not retried";
 
-/** The log of a failing job that another handler has submitted, with each line cut at its first comma. */
+/** The log of a failing job that another handler has submitted, or the refusal of that, each cut at its first comma. */
 async function logOf(declared: object, options: object): Promise<string[]> {
   const handlers: JobDefinition<never>[] = [
     { name: "order", run: (ctx: HandlerContext) => ctx.submit("pay", null, options) },
@@ -25,16 +24,17 @@ async function logOf(declared: object, options: object): Promise<string[]> {
   await client.submit("order", null);
   await time.pass("10m");
   const { jobs: [failed] } = await client.jobs({ state: "failed" });
+  if (failed!.name === "order") return [failed!.error!.message.split(",")[0]!];
   const { lines } = await client.job(failed!.id).logs();
   return lines.map(({ text }) => text.slice(25).split(",")[0]!);
 }
 
-Deno.test("a job whose retries undo its handler's at-most-once says so once", async () => {
-  assert.deepEqual(await logOf(ONCE, RETRY), [REPEATED]);
+Deno.test("ctx.submit refuses retries for an at-most-once job", async () => {
+  assert.match(`${await logOf(ONCE, RETRY)}`, /retry: pay is at-most-once$/);
+  assert.match(`${await logOf({}, { ...ONCE, ...RETRY })}`, /retry: this job is at-most-once$/);
 });
 
-Deno.test("a job or a handler that asks for both says why there is no retry", async () => {
-  assert.deepEqual(await logOf({}, { ...ONCE, retry: { attempts: 5 } }), [NOT_RETRIED]);
+Deno.test("a handler that declares both says why there is no retry", async () => {
   assert.deepEqual(await logOf({ ...ONCE, ...RETRY }, {}), [NOT_RETRIED]);
 });
 

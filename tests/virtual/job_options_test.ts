@@ -20,7 +20,7 @@ const NAMES = Object.keys(jobOptionsShape) as Name[];
 const ALL = {
   queue: "mail",
   priority: 7,
-  retry: { attempts: 9 },
+  retry: { attempts: 1 },
   timeout: 61_000,
   expires: 62_000,
   sla: { finishWithin: 63_000 },
@@ -293,49 +293,40 @@ Deno.test("at-most-once holds for jobs from before the handler, unless they chos
     states[attempt.jobId] = (await job(attempt.jobId)).state;
   }
   const retried = Object.keys(states).filter((id) => states[id] !== "failed");
-  assert.deepEqual(retried.toSorted(), [own.id, withRetries.id]);
+  assert.deepEqual(retried.toSorted(), [own.id]);
+  assert.equal(states[withRetries.id], "failed");
   assert.deepEqual([states[early.id], states["f/greet"]], ["failed", "failed"]);
-  const deliveryWith = async (attempts: number) =>
-    (await ask<Job>("POST /job", { name: "greet", retry: { attempts } })).delivery;
-  assert.deepEqual([await deliveryWith(1), await deliveryWith(2)], [
-    "at-most-once",
-    "at-least-once",
-  ]);
 });
 
-Deno.test("a job whose retries undo its handler's at-most-once gets a warning", async () => {
+Deno.test("retries for an at-most-once job are refused, unless it names another delivery", async () => {
   const { workerOf, ask } = await protocolNode();
   const once = { name: "pay", queue: "money", delivery: "at-most-once" };
   await workerOf("w", { handlers: [once, { name: "greet" }], leaseMs: 60_000 }).poll();
-  const told = async (line: string, body: object) =>
-    `${(await ask<Job>(line, body)).warnings ?? ""}`;
-  for (
-    const retry of [{ attempts: 1 }, { attempts: 5 }, { base: "5s" }, {
-      base: "5s",
-      inherit: false,
-    }, { inherit: true }]
-  ) {
-    const { delivery, warnings } = await ask<Job>("POST /job", { name: "pay", retry });
-    const isWarned = /^retry: pay is at-most-once/.test(`${warnings}`);
-    assert.equal(isWarned, delivery === "at-least-once", JSON.stringify(retry));
+  const job = { name: "pay", retry: { attempts: 5 }, delay: "1h" };
+  const { delay: _, ...template } = job;
+  const cases: [string, object][] = [
+    ["POST /job", job],
+    ["POST /job", { name: "pay", retry: { base: "5s", inherit: false } }],
+    ["POST /job", { ...job, name: "greet", delivery: "at-most-once" }],
+    ["POST /flow", { jobs: [{ job: template }] }],
+    ["PUT /schedule/s", { ...EVERY, job: template }],
+  ];
+  for (const [line, body] of cases) {
+    await assert.rejects(ask(line, body), /"status":400.*never retried: remove retry/);
   }
-  const job = { name: "pay", retry: { attempts: 5 } };
-  assert.match(await told("POST /flow", { jobs: [{ job }] }), /^jobs\[0\]\.job\.retry: pay is/);
-  assert.match(await told("PUT /schedule/s", { ...EVERY, job }), /^job\.retry: pay is/);
-  for (const more of [{ delivery: "at-least-once" }, { name: "greet" }]) {
-    assert.equal(await told("POST /job", { ...job, ...more }), "");
-  }
+  const deliveryOf = async (more: object) =>
+    (await ask<Job>("POST /job", { ...job, ...more })).delivery;
+  assert.equal(await deliveryOf({ delivery: "at-least-once" }), "at-least-once");
+  assert.equal(await deliveryOf({ retry: { base: "5s" } }), "at-most-once");
+  assert.equal(await deliveryOf({ retry: { attempts: 1 }, id: "a" }), "at-most-once");
+  await assert.rejects(ask("PATCH /job/a", { retry: job.retry }), /never retried/);
 });
 
-Deno.test("an at-most-once job that asks for retries gets a warning, but not one that is sent back", async () => {
+Deno.test("an at-most-once job can be sent back with the rules that it shows", async () => {
   const { workerOf, ask } = await protocolNode();
   await workerOf("w", { handlers: [{ name: "pay", retry: { attempts: 7 } }] }).poll();
   const once = { name: "pay", delivery: "at-most-once" };
-  const told = async (retry: unknown) =>
-    `${(await ask<Job>("POST /job", { ...once, retry })).warnings ?? ""}`;
-  assert.match(await told({ attempts: 5 }), /^retry.attempts has no effect/);
   const { id } = await ask<Job>("POST /job", once);
-  for (const retry of [{ attempts: 1 }, (await ask<Job>(`GET /job/${id}`)).retry]) {
-    assert.equal(await told(retry), "");
-  }
+  const { retry } = await ask<Job>(`GET /job/${id}`);
+  assert.equal((await ask<Job>("POST /job", { ...once, retry })).delivery, "at-most-once");
 });

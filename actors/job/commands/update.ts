@@ -13,7 +13,7 @@
 import { isBlockedBy } from "../blockers.ts";
 import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
 import { whyNotReplaced } from "../collect/list.ts";
-import { changedPolicy, inheritedValues } from "../retry_policy.ts";
+import { asksForRetries, changedPolicy, inheritedValues } from "../retry_policy.ts";
 import { cancelAtMs } from "../deadlines/cancel_time.ts";
 import { expiresAtMs } from "../deadlines/expiry.ts";
 import { dueAt, withFormerPayload, withoutExpiry, withTimes } from "./respec.ts";
@@ -35,6 +35,13 @@ export function update(job: JobState, changes: JobChanges, context: ReducerConte
   const why = whyNotReplaced(job.spec, changes.payload);
   if (why !== undefined) return refused(job, why);
   const spec = specWith(job, changes);
+  const hasOtherAttempts = spec.retry.attempts !== job.spec.retry.attempts;
+  if (spec.delivery === "at-most-once" && hasOtherAttempts && asksForRetries(spec.retry)) {
+    return refused(
+      job,
+      "the job is at-most-once, so it is never retried: leave retry.attempts out",
+    );
+  }
   const spent = job.maxAttempts - job.spec.retry.attempts;
   const had = job.counted - spent;
   if (spec.retry.attempts <= had) {

@@ -153,3 +153,11 @@ def test_django_reports_what_is_left_of_celery(files: dict[str, str], tmp_path: 
 )
 def test_django_is_silent_while_celery_is_in_use(files: dict[str, str], tmp_path: Path) -> None:
     assert "no issues" in check(tmp_path, files)
+
+
+def test_a_retry_for_an_at_most_once_task_is_refused() -> None:
+    once = orrery.task(delivery="at-most-once")(report)
+    with TestNode():
+        with pytest.raises(orrery.RefusedError, match="never retried"):
+            once.options(retry={"attempts": 3}).delay()
+        assert once.options(retry={"attempts": 3}, delivery="at-least-once").delay().result() == 7

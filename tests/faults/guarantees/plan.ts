@@ -245,7 +245,7 @@ class RoundDrawer {
       ...(random.chance(0.2) && { priority: random.int(1, 9) }),
       ...(random.chance(0.25) && { delay: random.int(50, 2_000) }),
       ...(random.chance(0.1) && { expires: random.pick(["1s", "3s"]) }),
-      ...(random.chance(0.08) && { delivery: "at-most-once" as const }),
+      ...(random.chance(0.08) && { delivery: "at-most-once" as const, retry: { attempts: 1 } }),
     });
   }
 

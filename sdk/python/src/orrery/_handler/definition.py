@@ -106,7 +106,9 @@ class Handler(Generic[P, R]):
     def _delivery_for(self, retry: object = None) -> str | None:
         """That of a job with these retry rules of its own. `None`: the node's default."""
         if self._delivery is None and self._is_task and task_settings.delivery == "at-most-once":
-            return None if self._has_retries or allows_retries(retry) else "at-most-once"
+            if self._has_retries:
+                return None
+            return "at-least-once" if allows_retries(retry) else "at-most-once"
         return self._delivery
 
     def _announced(self, timezone: str | None) -> dict[str, Any]:

@@ -5,7 +5,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from .._handler.defaults import Defaults
-from .._handler.definition import Handler, allows_retries
+from .._handler.definition import Handler
 from .._protocol.revision import REVISION
 from .._protocol.value_limit import BYTES_MAX
 from .._tasks.job_rules import OF_CALLER, Refusal, moment_ms
@@ -21,8 +21,7 @@ def retry_rules(job: StoredJob, handler: Handler[Any, Any]) -> Any:
     given = job.request.get("retry")
     if given is not None:
         given = {"inherit": True, **given}
-    declared = None if allows_retries(given) else handler._delivery_for()
-    if job.request.get("delivery", declared) == "at-most-once":
+    if job.request.get("delivery", handler._delivery_for()) == "at-most-once":
         return {"attempts": 1}
     own, of_handler = dict(given or {}), handler.declaration.get("retry", {})
     return of_handler | own if own.pop("inherit", False) else own or of_handler

@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 from typing import Any
 
+from .._handler.definition import allows_retries
 from .._protocol import ids
 from .._tasks.job_rules import OF_CALLER, SHARED_KEYS, Refusal, moment_ms
 from ._agenda import Agenda
@@ -24,6 +25,7 @@ def submit(
 ) -> tuple[StoredJob, str | None]:
     """Returns the job, and how the submission was deduplicated. The request has been checked."""
     refuse_declared_options(request, jobs.handlers)
+    _refuse_idle_retry(jobs, request)
     request, payload = as_job(jobs, request, payload)
     kind = next((kind for kind in SHARED_KEYS if kind in request), None)
     job_key = None if key is None else ("idempotency", key)
@@ -91,6 +93,14 @@ def _deduplicate(jobs: Jobs, job: StoredJob, request: dict[str, Any], payload: s
     if "throttle" in request or due_ms == math.inf:
         job.schedule(max(due_ms, job.due_ms))
     return "throttled" if "throttle" in request else "replaced"
+
+
+def _refuse_idle_retry(jobs: Jobs, request: dict[str, Any]) -> None:
+    handler = jobs.handlers.get(request["name"])
+    delivery = request.get("delivery", handler and handler._delivery_for())
+    if delivery == "at-most-once" and allows_retries({"inherit": True, **request.get("retry", {})}):
+        advice = 'remove retry, or set delivery: "at-least-once"'
+        raise Refusal(400, f"this job is at-most-once, so it is never retried: {advice}", "retry")
 
 
 def _refuse_other_handler(job: StoredJob, request: dict[str, Any]) -> None:
