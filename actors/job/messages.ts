@@ -168,6 +168,8 @@ type JobOrder =
   }
   /** The order of its fan-out, which has `maxFailures`. */
   | { readonly kind: "pace"; readonly pace: Pace }
+  /** It is in a deadlock, and is to run without the place that it waits with (order/deadlock_driver.ts). */
+  | { readonly kind: "go-ahead"; readonly ticket: string }
   /** Its children are about to be retried or created. `isReminder`: by the entry that an earlier such message has made. */
   | { readonly kind: "hold-children"; readonly isReminder?: true }
   /** These children are over, of those that the job had left at work by `version`. */

@@ -4,7 +4,7 @@
  */
 import type { ReducerContext } from "../../runtime/actor/behaviour.ts";
 import { unreachable } from "../../runtime/fault.ts";
-import { takeTurn } from "../order/turns.ts";
+import { goAhead, takeTurn } from "../order/turns.ts";
 import { isBlockedBy } from "./blockers.ts";
 import { collect } from "./collect/additions.ts";
 import { failKeylessList } from "./collect/required_key.ts";
@@ -162,6 +162,8 @@ export function receive(
       return observe(job, message.observer, context);
     case "your-turn":
       return takeTurn(job, message, context);
+    case "go-ahead":
+      return goAhead(job, message, context);
     case "join-flow":
       return joinFlow(job, message, context);
     case "release":

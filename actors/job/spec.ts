@@ -123,7 +123,7 @@ export interface JobSpec {
    * (submitting/inherited_keys.ts).
    */
   readonly keyOrigin?: "caller" | "declined" | "submitter";
-  /** The ordered keys whose turn the jobs that wait for it had when it was created, each as `QUEUE KEY`. */
+  /** The ordered keys whose turn the jobs that wait for it had when it was created, each as `QUEUE KEY`, and `UNIQUE_TURN` for a unique key. */
   readonly callersTurns?: readonly string[];
   /** W3C trace id (32 hex digits) of the request that created it; null without tracing. */
   readonly traceId: string | null;

@@ -27,6 +27,7 @@ import { type Draft, hasKey, type Snapshot } from "../../runtime/snapshot.ts";
 import { draftOfMoment } from "../deadline/behaviour.ts";
 import { decodeJob, encodeJob, JOB_KIND, newJob, queueOfLane } from "../job/codec.ts";
 import { dueAtMs } from "../job/collect/list.ts";
+import { withBody } from "../job/commands/respec.ts";
 import type { JobMessage } from "../job/messages.ts";
 import type { JobSpec } from "../job/spec.ts";
 import { isWaiting } from "../job/start.ts";
@@ -39,6 +40,7 @@ import {
   transitionTo,
   unchanged,
   withInserts,
+  withLogLine,
   withState,
 } from "../job/step.ts";
 import { isWindingDown } from "../job/waits/winding_down.ts";
@@ -137,6 +139,21 @@ export function takeTurn(
   return transitionTo(job, { state, turn: { ...turn, ...watched } }, { nowMs });
 }
 
+/** `go-ahead`: from now on the job takes no place, like a child with the key of its caller. */
+export function goAhead(
+  job: JobState,
+  { ticket }: Extract<JobMessage, { readonly kind: "go-ahead" }>,
+  { nowMs }: ReducerContext,
+): JobStep {
+  if (job.turn?.ticket !== ticket || !job.turn.isHeld) return refused(job, "it no longer waits");
+  const spec = { ...job.spec, keyOrigin: "caller" } as const;
+  return withLogLine(
+    withBody(transitionTo({ ...job, spec }, {}, { nowMs })),
+    `${new Date(nowMs).toISOString()} this job goes ahead of the others of its key ` +
+      `"${spec.concurrencyKey}", because the first of them waits for it`,
+  );
+}
+
 /**
  * Tells whether the job's key would find out by itself, within seconds, that it has left. A time before its turn began
  * comes from a clock that was set back, and says nothing of that.
@@ -194,7 +211,8 @@ export function joinOrLeaveKey(
   terms: TurnTerms,
 ): JobStep {
   const after = step.state;
-  const isOver = !mayHavePlace(after) || isTooEarlyForPlace(after, context.nowMs);
+  const isOver = !mayHavePlace(after) || message.kind === "go-ahead" ||
+    isTooEarlyForPlace(after, context.nowMs);
   const hasMoved = after.spec.queue !== job.spec.queue ||
     after.spec.concurrencyKey !== job.spec.concurrencyKey;
   const hadToWait = !mayHavePlace(job) ||

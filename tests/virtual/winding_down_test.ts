@@ -155,6 +155,41 @@ for (const [title, { key, undo, next: more, isEarly }] of Object.entries(UNDO_CA
   });
 }
 
+const CYCLES: Record<string, readonly Json[]> = {
+  "two undos name each other's key": [
+    { concurrencyKey: "a", payload: { who: "ann", undo: { concurrencyKey: "b" } } },
+    { concurrencyKey: "b", payload: { who: "ann", undo: { concurrencyKey: "a" } } },
+  ],
+  "an undo names the ordered key of the job that follows its own": [
+    { ...unique("queue-one"), payload: { who: "ann", undo: ORDERED } },
+    { ...unique("queue-one"), ...ORDERED, payload: { who: "bob" } },
+  ],
+};
+
+for (const [title, jobs] of Object.entries(CYCLES)) {
+  Deno.test(`no key is held for ever if ${title}`, async () => {
+    const { all, pass, submit } = await shop();
+    for (const job of jobs) await submit({ name: "book", ...job }).then(() => pass(100));
+    await pass(10_000);
+    const started = (await all("name=release")).filter(({ startedAt }) => startedAt !== null);
+    assert.equal(started.length, 1);
+    await pass(4 * MINUTE_MS);
+    assert.deepEqual((await all("")).filter(({ finishedAt }) => finishedAt === null), []);
+  });
+}
+
+Deno.test("an undo keeps the order of another key that doesn't wait for it", async () => {
+  const { all, pass, submit } = await shop();
+  const holder = await submit({ name: "waits", concurrencyKey: "b" });
+  await submit({
+    name: "book",
+    ...ORDERED,
+    payload: { who: "ann", undo: { concurrencyKey: "b" } },
+  });
+  await pass(10_000);
+  assert.equal(only(await all("name=release")).waiting?.blockedBy, holder.id);
+});
+
 Deno.test("an undo can submit its job's unique key again", async () => {
   const { all, pass, seat, submit } = await shop();
   const payload = { who: "ann", undo: { name: "rebook" } };

@@ -56,7 +56,7 @@ export interface ChildNews {
   readonly fill?: ActorId | undefined;
   /** A job that has wound down, and the unique key whose next job waits for that. */
   readonly over?: { readonly jobId: ActorId; readonly key: ActorId } | undefined;
-  /** A job that has been winding down for long (waits.WD3). */
+  /** A job that has been winding down for long (waits.WD3), or whose undo may be in a deadlock. */
   readonly recheck?: ActorId | undefined;
   /** A job whose children may still wait for its turn. The rest of the entry is for nodes that ignore this (waits.HP2). */
   readonly remind?: ActorId | undefined;

@@ -11,6 +11,7 @@ import type { MessageOutcome } from "../../../runtime/actor/envelope.ts";
 import { type ActorId, actorId } from "../../../runtime/ids.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { checkParents } from "../../flow/rerun_driver.ts";
+import { readDeadlocked } from "../../order/deadlock_driver.ts";
 import type { OutboxItem, OutboxRoute } from "../../outbox/outbox.ts";
 import type { OutboxSystem } from "../../outbox/outbox_driver.ts";
 import type { FanOutQuotas } from "../quota/quota_counter.ts";
@@ -177,7 +178,10 @@ export class ChildNewsDriver {
   /** Makes up for news that will never come, from the jobs that this one waits for and then for itself (waits.WD3). */
   async #recheck(id: ActorId): Promise<void> {
     const job = await this.#read(id);
-    if (job === undefined || !needsRecheck(job, this.#options.nowMs())) return;
+    if (job === undefined || !isWindingDown(job)) return;
+    const place = await readDeadlocked(this.#options.system, id);
+    if (place !== undefined) await this.#send(place[0], { kind: "go-ahead", ticket: place[1] });
+    if (!needsRecheck(job, this.#options.nowMs())) return;
     const first = await readFirstAtWork(this.#options.system, job);
     if (first !== undefined) await this.#recheck(first.id);
     const lost: ChildEnd[] = [];

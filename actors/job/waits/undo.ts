@@ -29,6 +29,7 @@ import type { JobMessage } from "../messages.ts";
 import { type JobState, LOG_STREAM } from "../state.ts";
 import { type JobPatch, type JobStep, refused, unchanged } from "../step.ts";
 import { WaitsChange } from "./change.ts";
+import { draftOfChildNews } from "./outbox.ts";
 import {
   type ChildEnd,
   completedItemsOf,
@@ -39,6 +40,10 @@ import {
   type UndoLine,
   undoStream,
 } from "./state.ts";
+import { holdsKey } from "./winding_down.ts";
+
+/** How long an undo that names a key is given to take its place, before a deadlock is looked for, ms. */
+const JOIN_MS = 2_000;
 
 /**
  * `undoable`: stores the job that undoes a step. One that has run twice is undone twice, unless that would be the same
@@ -112,6 +117,10 @@ export function beginUndo(
   const jobId = undoId(child.id, line);
   const spec = specOfChild(child, { parent: { id, spec: job.spec }, nowMs });
   change.inserts.push(...draftsOfJob(spec, { id: jobId, nowMs }));
+  if (spec.concurrencyKey !== null && holdsKey(job)) {
+    // It may close a cycle of keys.
+    change.inserts.push(draftOfChildNews({ from: id, nowMs: nowMs + JOIN_MS }, { recheck: id }));
+  }
   if (history !== undefined) change.set({ undone: history });
   update(change, undo, { state: "running", jobId }, `is being undone by the job ${jobId}`);
   return change.step();

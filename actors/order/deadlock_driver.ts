@@ -1,0 +1,75 @@
+/**
+ * Deadlock: finds an undo that waits for its turn in a key which waits for that undo, as when two opposite transfers fail
+ * and each undo names the other's account.
+ *
+ * Intuition: nothing in such a cycle can run, so the undo may go ahead of its key's first job without running beside it.
+ *
+ * Invariant: order.DL1. Whichever job of a cycle it is found from, the same undo goes ahead.
+ * @module
+ */
+import { type ActorId, actorId } from "../../runtime/ids.ts";
+import type { ActorSystem } from "../../runtime/system/actor_system.ts";
+import { ifReadable } from "../../runtime/unreadable.ts";
+import { blockersOf } from "../job/blockers.ts";
+import { ownJob } from "../job/ownership.ts";
+import type { JobState } from "../job/state.ts";
+import { isUndoId } from "../job/submitting/child_ids.ts";
+import { attachedChildrenOf } from "../job/waits/outbox.ts";
+import { awaitedOf } from "../job/waits/state.ts";
+import { undoersOf } from "../job/waits/winding_down.ts";
+import { decodeUniqueKey, uniqueKeyId } from "../unique/behaviour.ts";
+import { sharedKeyHash } from "../unique/names_driver.ts";
+import { decodeOrderedKey } from "./behaviour.ts";
+import type { Place } from "./page.ts";
+import { keyIdOf } from "./turns.ts";
+
+/** The most jobs that one search reads. */
+const JOBS_READ_MAX = 256;
+
+type System = Pick<ActorSystem, "read">;
+type Path = readonly { readonly id: ActorId; readonly job: JobState }[];
+
+/** The place of the undo, or of its descendant, that is to go ahead; undefined: the ended job `start` is in no cycle. */
+export async function readDeadlocked(system: System, start: ActorId): Promise<Place | undefined> {
+  const seen = new Set<ActorId>();
+  const cycleFrom = async (id: ActorId, path: Path): Promise<Path | undefined> => {
+    if (seen.has(id) || seen.size >= JOBS_READ_MAX) return id === start ? path : undefined;
+    seen.add(id);
+    const job = ownJob(await system.read(id), {});
+    if (job === undefined) return undefined;
+    for (const next of await awaitedBy(system, job)) {
+      const cycle = await cycleFrom(next, [...path, { id, job }]);
+      if (cycle !== undefined) return cycle;
+    }
+  };
+  const places: Place[] = [];
+  let isInUndo = false;
+  for (const { id, job } of await cycleFrom(start, []) ?? []) {
+    isInUndo ||= isUndoId(id);
+    if (job.finishedAtMs !== null || !job.turn?.isHeld) continue;
+    if (isInUndo) places.push([id, job.turn.ticket]);
+    isInUndo = false;
+  }
+  return places.sort(([one], [other]) => one < other ? -1 : 1)[0]; // (order.DL1)
+}
+
+/** The jobs without whose end this one can't go on. */
+async function awaitedBy(system: System, job: JobState): Promise<readonly ActorId[]> {
+  const { spec, waits, leftChildren } = job;
+  if (job.finishedAtMs !== null) return [...undoersOf(job), ...leftChildren?.ids ?? []];
+  const [blocker] = blockersOf(job);
+  if (blocker === "waits") {
+    return awaitedOf(waits!).every(({ child }) => child) ? attachedChildrenOf(waits) : [];
+  }
+  if (blocker === "turn") {
+    const key = await system.read(keyIdOf(spec));
+    const first = key && ifReadable(() => decodeOrderedKey(key))?.front[0];
+    return first ? [first[0]] : [];
+  }
+  if (blocker !== "unique-key" || spec.uniqueKey === undefined) return [];
+  const key = await system.read(
+    uniqueKeyId(sharedKeyHash({ mode: "unique", key: spec.uniqueKey })),
+  );
+  const after = key && ifReadable(() => decodeUniqueKey(key))?.holder?.after;
+  return after ? [actorId(after)] : [];
+}
