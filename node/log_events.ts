@@ -83,9 +83,6 @@ export const LOG_EVENTS: Readonly<Record<string, Readonly<Record<string, string>
     "job.limit-passed":
       "A job goes on [past its `maxPostponements`](retries.md#limiting-postponements), because " +
       "it has stored a checkpoint. Logged once for each handler.",
-    "job.key-freed":
-      "The next job of a key can start [before the undos or children](../guarantees.md#limits) " +
-      "of the job before it have ended. Logged once for each handler.",
     "queue.overridden":
       "A queue's stored settings [override the configuration](queues.md#in-the-configuration).",
     "queue.holds-slots":

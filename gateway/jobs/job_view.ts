@@ -308,7 +308,9 @@ export const jobResponseSchema = z.strictObject({
     ]),
     detail: z.string(),
     blockedBy: z.string().optional().meta({
-      description: "With `key-order`: the id of the job that must finish before the key moves on.",
+      description:
+        "For a job that waits for an ordered or unique key: the id of the job that must finish " +
+        "before the key moves on. That may be an undo or a child of the key's previous job.",
     }),
   }).nullable().meta({ description: "Why a due job has not started yet." }),
   waitingFor: z.array(openWaitSchema).meta({

@@ -75,7 +75,7 @@ function signalRoute(bodies: BodyReader, clock: Clock): Route {
     responses: {
       200: { description: "The same signal was accepted before", schema: receiptSchema },
       202: { description: "Accepted, and durable", schema: receiptSchema },
-      409: { description: "The job has finished, or its mailbox is full" },
+      409: { description: "The job has finished or is being cancelled, or its mailbox is full" },
       422: { description: "The Idempotency-Key was used with another body" },
     },
     handle: async ({ params: { id, name }, query, headers, raw, memory }, { jobs }) => {

@@ -122,7 +122,7 @@ type JobRetention struct {
 type Waiting struct {
 	Reason string `json:"reason"`
 	Detail string `json:"detail"`
-	// BlockedBy is the id of the job that blocks its ordered key, if Reason is "key-order".
+	// BlockedBy is the id of the job that blocks its ordered or unique key, if it waits for one.
 	BlockedBy string `json:"blockedBy"`
 }
 

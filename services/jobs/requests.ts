@@ -42,7 +42,7 @@ export interface JobWaitReason {
     | "node-unavailable"
     | "key-order";
   readonly detail: string;
-  /** With `key-order`: the job that has the key's turn, if it is known. */
+  /** The job that its ordered or unique key waits for, if it is known. */
   readonly blockedBy?: string;
 }
 

@@ -27,7 +27,7 @@ export interface Job<Payload = unknown, Result = unknown> extends
   > {
   readonly payload: Payload;
   readonly result: Result | null;
-  /** `blockedBy`: the job that has the turn of its ordered key. */
+  /** `blockedBy`: the job that its ordered or unique key waits for. */
   readonly waiting:
     | { readonly reason: string; readonly detail: string; readonly blockedBy?: string }
     | null;

@@ -102,7 +102,7 @@ class Job:
 
     @property
     def blocked_by(self) -> str | None:
-        """The id of the job that blocks this one's ordered key, if it waits for its turn."""
+        """The id of the job that blocks this one's ordered or unique key, if it waits."""
         blocker: str | None = (self.raw.get("waiting") or {}).get("blockedBy")
         return blocker
 
