@@ -155,6 +155,19 @@ def test_durations_can_be_iso_8601() -> None:
         assert job.get().state == "completed"
 
 
+def test_a_callback_names_an_expired_job() -> None:
+    @orrery.handler("report")
+    def report(_: orrery.Context, payload: dict[str, Any]) -> None:
+        told.append((payload["flow"]["failed"], payload["flow"]["counts"]["cancelled"]))
+
+    told: list[Any] = []
+    with TestNode(handlers=[report]) as node:
+        job = {"name": "report", "delay": "1h", "expires": node.now + timedelta(minutes=1)}
+        node.client.submit_flow({"jobs": [{"key": "a", "job": job}], "callback": {"name": report}})
+        node.advance("2h")
+    assert told == [(["a"], 1)]
+
+
 def test_a_time_from_the_real_clock_is_reached(node: TestNode) -> None:
     threading.Event().wait(0.005)
     job = send.options(run_at=datetime.now(UTC) + timedelta(hours=1)).delay(1)

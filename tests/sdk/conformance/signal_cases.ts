@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import type { Balancer } from "./balancer.ts";
 import { type Program, until } from "./program.ts";
-import { type Action, AWKWARD, type Job, type Scene, step } from "./scene.ts";
+import { type Action, AWKWARD, FAIL, type Job, type Scene, step } from "./scene.ts";
 
 const WAIT: Action = { op: "wait", kind: "signal", signal: "add" };
 
@@ -60,6 +60,21 @@ export const SIGNAL_CASES: Record<string, (scene: Scene) => Promise<void>> = {
       assert.ok(isLost());
     }
     assert.deepEqual(await received(scene, bodies.length), bodies);
+  },
+
+  async "signal to a key: those behind one that fails its job go to the next"(scene) {
+    const client = scene.client();
+    const payload = { do: [WAIT, { ...FAIL, retryable: false }] };
+    const jobs = [1, 2, 3].map((body) =>
+      signalTo(scene, scene.queue, body, body === 1 ? { payload } : {})
+    );
+    await ok(client, { call: "submitMany", jobs });
+    await scene.worker();
+    const next = await until(
+      async () => (await scene.jobs()).find(({ state }) => state === "completed") ?? false,
+      () => "the successor",
+    );
+    assert.deepEqual((next.result as { body: unknown }[]).map(({ body }) => body), [2, 3]);
   },
 
   async "signal to a key: an idempotency key counts once, alone or in a list, across jobs"(scene) {
