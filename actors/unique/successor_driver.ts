@@ -36,6 +36,7 @@ import { draftOfChildNews } from "../job/waits/outbox.ts";
 import { isWindingDown } from "../job/waits/winding_down.ts";
 import {
   decodeUniqueKey,
+  type ReadHolder,
   readHolderOf,
   UNIQUE_KEY_KIND,
   uniqueKeyId,
@@ -54,13 +55,16 @@ export interface Bequest {
   readonly receipts: readonly Omit<Draft, "shard">[];
 }
 
-/** Undefined unless the job `keeper` keeps signals. `jobId` must be named after the key. (unique.Q10) */
+/**
+ * Undefined unless the job `keeper` keeps signals, and is the holder that was `read`: a job that has followed it has got
+ * them already. `jobId` must be named after the key. (unique.Q10)
+ */
 export function bequestOf(
-  keeper: Snapshot | null,
+  { job: keeper, read }: { readonly job: Snapshot | null; readonly read: ReadHolder },
   { jobId, nowMs }: { readonly jobId: ActorId; readonly nowMs: number },
 ): Bequest | undefined {
   const job = ownJob(keeper ?? undefined, {});
-  if (job === undefined || !keepsSignals(job)) return undefined;
+  if (job === undefined || !keepsSignals(job) || read.instead !== keeper!.id) return undefined;
   const { keptAs, submission, submittedAtMs } = job.keySignals!;
   const kept = {
     id: receiptOf(keptAs!),

@@ -95,7 +95,7 @@ async function tryRetake(
   if (uniqueHashOf(id, job.spec) !== hash) return cleared;
   const why = whyTaken(key, { id, onBehalfOf, nowMs: deps.clock.wallMs() });
   if (why !== null) return { kind: "refused", state: job.state, why, ...TAKEN };
-  if (keepsSignals(job) && key.holder?.jobId !== id) { // (waits.KS2)
+  if (keepsSignals(job) && key.read.instead !== id) { // (waits.KS2)
     return void await passOnSignals(deps.system, snapshot.id, deps.clock.wallMs());
   }
   return await readmit(deps, snapshot, { hash, key }) ? cleared : undefined;

@@ -219,3 +219,24 @@ Deno.test("the successor of a failed job goes on in its ordered key", async () =
   await pass("5m");
   assert.deepEqual(saved, [2, 3]);
 });
+
+Deno.test("the signals behind a failure are handled after its undo, also those that come meanwhile", async () => {
+  const done: unknown[] = [];
+  const { add, pass } = signalShop({
+    async release(ctx: HandlerContext) {
+      await ctx.sleep("30s");
+      await ctx.step("release", () => void done.push("released"));
+    },
+    async cart(ctx: HandlerContext) {
+      const body = await ctx.waitFor("add");
+      await ctx.step("book", () => void done.push(body), { undo: { name: "release" } });
+      await ctx.sleep("5s");
+      if (body === "bad") throw Object.assign(new Error("bad"), { retryable: false });
+    },
+  });
+  for (const body of ["bad", "tea"]) await add(body);
+  await pass("10s");
+  await add("jam");
+  await pass("5m");
+  assert.deepEqual(done, ["bad", "released", "tea", "jam"]);
+});

@@ -230,7 +230,7 @@ async function admit(
     : actorId(`${hash}@${deps.ids.next(deps.clock.wallMs())}`);
   const fingerprint = tried && mayMerge(gate) ? tried.token : spec.fingerprint;
   const due: JobSpec = { ...spec, runAtMs: verdict.holder.dueAtMs, fingerprint };
-  const bequest = bequestOf(found.job, { jobId: id, nowMs: deps.clock.wallMs() });
+  const bequest = bequestOf(found, { jobId: id, nowMs: deps.clock.wallMs() });
   const outcome = await askForKey(deps, { hash, found }, {
     kind: "admit",
     ...found.read,

@@ -264,7 +264,7 @@ class SignalsOfKey implements Rounds {
     const nowMs = clock.wallMs();
     const name = sha256(deps.ids.next(nowMs), "hex");
     const jobId = actorId(`${this.hash}@${name.slice(0, 20)}`);
-    const bequest = bequestOf(found.job, { jobId, nowMs });
+    const bequest = bequestOf(found, { jobId, nowMs });
     const kept = bequest?.signals.mailbox ?? [];
     const signal = { ...contentOf(request), atMs: nowMs, byKey: true } as const;
     const hasRoom = fillOf([...kept, signal]) <= 1;
