@@ -303,7 +303,8 @@ class AsyncJobHandle(Generic[R]):
 
         With `key`, only those with this key. With `older_than`, only those of at least this age.
         """
-        return await self._client._run(self._calls.drop_signals(self._target, name, key, older_than))
+        call = self._calls.drop_signals(self._target, name, key, older_than)
+        return await self._client._run(call)
 
     async def timeline(self) -> Any:
         """Its steps, waits and children in order, as `GET /job/{id}/timeline` answers."""
