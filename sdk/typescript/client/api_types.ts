@@ -2203,7 +2203,7 @@ export interface components {
             };
             /** @description Only for a job that has got signals by its unique key. */
             readonly signals?: {
-                /** @description How many are in its mailbox, and go to no successor. */
+                /** @description How many are in its mailbox. Once it has ended, they wait for the key's next submission, unless a person has cancelled it. */
                 readonly unread: number;
                 /** @description The name of the one that it had just taken when it failed or was cancelled. */
                 readonly interrupted: string | null;
@@ -2246,7 +2246,7 @@ export interface components {
                 /** @enum {string} */
                 readonly reason: "handler-unknown" | "queue-paused" | "concurrency-limit" | "rate-limit" | "no-free-slot" | "key-order" | "kept-apart" | "flow-parents" | "handler-paused" | "tenant-paused" | "worker-paused" | "node-unavailable";
                 readonly detail: string;
-                /** @description With `key-order`: the id of the job that must finish before the key moves on. */
+                /** @description For a job that waits for an ordered or unique key: the id of the job that must finish before the key moves on. That may be an undo or a child of the key's previous job. */
                 readonly blockedBy?: string;
             } | null;
             /** @description The first 20 sleeps, signals and children that its handler awaits. */
@@ -2710,7 +2710,7 @@ export interface components {
                 /** @description A job of another handler may stand for this one, or be replaced by it. Otherwise such a submission gets 409. */
                 readonly shared?: boolean;
             };
-            /** @description With `unique.key`: sends this signal to the key's job, which is created if there is none. If that job completes without reading it, a new job gets it. */
+            /** @description With `unique.key`: sends this signal to the key's job, which is created if there is none. If that job ends without reading it, a new job gets it, unless a person has cancelled it. */
             readonly signal?: {
                 /** @example add */
                 readonly name: string;
@@ -4606,7 +4606,7 @@ export interface components {
             readonly sequence: number;
             /** @description Events that have not been delivered yet. */
             readonly waiting: number;
-            /** @description Events that were dropped because the backlog was too large or too old. */
+            /** @description Events that were dropped because the backlog was too large, or a replay no longer found them. */
             readonly lost: number;
             /** Format: date-time */
             readonly createdAt: string;
@@ -4642,7 +4642,7 @@ export interface components {
             readonly sequence: number;
             /** @description Events that have not been delivered yet. */
             readonly waiting: number;
-            /** @description Events that were dropped because the backlog was too large or too old. */
+            /** @description Events that were dropped because the backlog was too large, or a replay no longer found them. */
             readonly lost: number;
             /** Format: date-time */
             readonly createdAt: string;
@@ -7264,7 +7264,7 @@ export interface operations {
                     readonly "application/json": components["schemas"]["SignalReceipt"];
                 };
             };
-            /** @description The job has finished, or its mailbox is full */
+            /** @description The job has finished or is being cancelled, or its mailbox is full */
             readonly 409: {
                 headers: {
                     readonly [name: string]: unknown;
