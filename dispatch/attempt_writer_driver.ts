@@ -112,8 +112,6 @@ export class AttemptWriter {
   #hasWaited = false;
   #end: { readonly outcome: AttemptOutcome; readonly report: ReportEnd } | null = null;
   #asking: Promise<Standing> | null = null;
-  /** Those that the job's replies have had. */
-  #warnings: Set<string> | undefined;
   #isOutdated = false;
   #hasReportedEnd = false;
 
@@ -394,7 +392,6 @@ export class AttemptWriter {
     return new Promise((resolve) =>
       this.#options.signal(actorId(this.key.jobId), message, (settled) => {
         if (settled.kind === "handled") {
-          if (settled.reply?.kind === "done") this.#warn(settled.reply.warning);
           replied?.(settled.reply);
         }
         const standing = standingOf(settled);
@@ -405,13 +402,6 @@ export class AttemptWriter {
         resolve(standing);
       })
     );
-  }
-
-  #warn(warning: string | undefined): void {
-    if (warning === undefined || this.#warnings?.has(warning)) return;
-    (this.#warnings ??= new Set()).add(warning);
-    const time = new Date(this.#options.clock.wallMs()).toISOString();
-    this.log([`${time} ${warning}`], { once: true });
   }
 
   #pause(failures: number): Promise<void> {

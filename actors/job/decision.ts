@@ -22,7 +22,6 @@ import { lendPlace, movePlace, wakeInPlace } from "./started_first.ts";
 import type { JobState } from "./state.ts";
 import { type JobChange, type JobStep, noteSkippedVersions, withState } from "./step.ts";
 import { discardChunks } from "./stream/discarding.ts";
-import { warnOfResumedStream } from "./stream/resuming.ts";
 import { passOnKey } from "./submitting/inherited_keys.ts";
 import { warnOfReplayedOrder } from "./submitting/replayed_order.ts";
 import type { JobTerms } from "./terms.ts";
@@ -48,7 +47,6 @@ const STAGES: readonly Stage[] = [
   explainDeadline,
   // This comes before `tellRelatives` and `tellSubscribers`, which pass the place on to parents and flows.
   movePlace,
-  warnOfResumedStream,
   // This comes before `tellRelatives`, because a parent hears who has cancelled its child.
   recordUser,
   endHold,

@@ -192,3 +192,13 @@ export function skippedSubmission(progress: "checkpoint" | "cursor"): ReplayMism
       "submit it in a step of its own that has a key",
   );
 }
+
+export function skippedChunks(
+  step: string,
+  progress: "checkpoint" | "cursor",
+): ReplayMismatchError {
+  return new ReplayMismatchError(
+    `the step ${JSON.stringify(step)} saves a ${progress} after ctx.emit, so a retry would lose ` +
+      "those chunks: emit them in inner steps that have keys",
+  );
+}

@@ -7,7 +7,7 @@ import { isBatch } from "../../actors/job/attempt/waits.ts";
 import { type BigIntChoice, parseValue } from "../../runtime/json/values.ts";
 import type { AttemptFacts, ReportSink } from "../attempt/parts.ts";
 import { JSON } from "../attempt/primordials.ts";
-import { skippedSubmission } from "../replay/mismatches.ts";
+import { skippedChunks, skippedSubmission } from "../replay/mismatches.ts";
 import { never } from "../waits/watched.ts";
 import type { StepHost } from "./parts.ts";
 import type { Steps } from "./steps.ts";
@@ -76,9 +76,10 @@ export class Checkpoints {
     this.#isUsed = true;
     if (scope !== undefined) {
       const resuming = scope.withOuter.filter((one) => one === scope || one.hasReadCheckpoint);
+      const emitter = resuming.find(({ emitted }) => emitted !== undefined);
       if (resuming.some(({ submitted }) => submitted.length > 0)) {
         host.hold(skippedSubmission("checkpoint"));
-      }
+      } else if (emitter !== undefined) host.hold(skippedChunks(emitter.name, "checkpoint"));
       if (scope.failure !== undefined) throw scope.failure;
     } else if (host.isHeld) {
       // The handler may have caught the error of the step that it would pass.

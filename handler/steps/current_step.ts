@@ -13,7 +13,11 @@ import { type BigIntChoice, parseValue } from "../../runtime/json/values.ts";
 import { encodeJson } from "../attempt/json.ts";
 import { JSON, Map } from "../attempt/primordials.ts";
 import type { CurrentStep } from "../define.ts";
-import { type ReplayMismatchError, skippedSubmission } from "../replay/mismatches.ts";
+import {
+  type ReplayMismatchError,
+  skippedChunks,
+  skippedSubmission,
+} from "../replay/mismatches.ts";
 import type { LateResults } from "./late_results.ts";
 import { StepRefusedError } from "./options.ts";
 import type { StepScope } from "./scope.ts";
@@ -78,8 +82,10 @@ export class CurrentSteps {
     const what = `the cursor of step ${JSON.stringify(name)}`;
     if (scope.failure !== undefined) throw scope.failure;
     if (!scope.isOpen) throw new StepRefusedError(`${what} can't be saved after the step's end`);
-    if (scope.submitted.length > 0) {
-      const mismatch = skippedSubmission("cursor");
+    if (scope.submitted.length > 0 || scope.emitted !== undefined) {
+      const mismatch = scope.submitted.length > 0
+        ? skippedSubmission("cursor")
+        : skippedChunks(name, "cursor");
       hold(mismatch);
       throw mismatch;
     }

@@ -97,13 +97,18 @@ func (h *StepHandle) whyNoCursor() error {
 }
 
 // checkResumable halts the attempt if going on from a cursor or a checkpoint would lose the jobs that a
-// step has submitted. The caller holds a.mu.
+// step has submitted, or the chunks that it has emitted. The caller holds a.mu.
 func (a *attempt) checkResumable(step *runningStep, what string) error {
-	if len(step.submissions) == 0 {
+	switch {
+	case len(step.submissions) > 0:
+		_ = a.beginFailure(brokenRule("%v has submitted a job and then saves a %s, so a retry would lose that job. "+
+			"Submit it in an inner step with a Key%s", step.use(), what, a.wayPast(what)))
+	case step.output != nil && step.output.last > 0:
+		_ = a.beginFailure(brokenRule("%v has emitted and then saves a %s, so a retry would lose those chunks. "+
+			"Emit them in inner steps with a Key", step.use(), what))
+	default:
 		return nil
 	}
-	_ = a.beginFailure(brokenRule("%v has submitted a job and then saves a %s, so a retry would lose that job. "+
-		"Submit it in an inner step with a Key%s", step.use(), what, a.wayPast(what)))
 	return a.abandon(step)
 }
 

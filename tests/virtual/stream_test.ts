@@ -200,8 +200,8 @@ Deno.test("a retention of 0 and a full namespace refuse chunks", async () => {
   assert.equal(job.attempts.length, 2);
 });
 
-Deno.test("a step that emits and saves its place is told once that a resumed try loses chunks", async () => {
-  const { follow, logOf } = await scene((ctx, pause, { place, failsAt, hasParts }) =>
+Deno.test("a step that has emitted is held before it saves its place, and inner steps keep their chunks", async () => {
+  const { follow } = await scene((ctx, pause, { place, failsAt, hasParts }) =>
     ctx.step("export", async () => {
       const step = ctx.currentStep<number>();
       const first = Number(place === "cursor" ? step.cursor ?? 0 : ctx.lastCheckpoint);
@@ -214,15 +214,14 @@ Deno.test("a step that emits and saves its place is told once that a resumed try
     })
   );
   for (const place of ["cursor", "checkpoint"]) {
-    const outcomeOf = async (payload: Json) => {
-      const { id, reader } = await follow({ payload: { place, ...payload } });
-      return [reader.values, (await logOf(id)).match(RegExp(`may resume from \\w+ ${place}`, "g"))];
-    };
-    const warning = [`may resume from ${place === "cursor" ? "its" : "a"} ${place}`];
-    assert.deepEqual(await outcomeOf({}), [[0, 1, 2], warning]);
-    assert.deepEqual(await outcomeOf({ failsAt: 0 }), [[1, 2], warning]);
-    assert.deepEqual(await outcomeOf({ failsAt: 2 }), [[], warning]);
-    assert.deepEqual(await outcomeOf({ failsAt: 1, hasParts: true }), [[0, 1, 2], null]);
+    const { job } = await follow({ payload: { place, failsAt: 0 } });
+    assert.equal(job.error!.name, "ReplayMismatchError");
+    assert.match(
+      job.error!.message,
+      RegExp(`"export" saves a ${place} after ctx.emit.*inner steps`),
+    );
+    const { reader } = await follow({ payload: { place, failsAt: 1, hasParts: true } });
+    assert.deepEqual(reader.values, [0, 1, 2]);
   }
 });
 

@@ -200,3 +200,19 @@ func TestAHandlerThatCollectsNeverGetsABareItem(t *testing.T) {
 		}
 	}
 }
+
+func TestAStepThatHasEmittedCannotSaveItsPlace(t *testing.T) {
+	for _, place := range []string{"cursor", "checkpoint"} {
+		got := Run(t, handlerOf(func(ctx context.Context) error {
+			return errorOf(orrery.Step(ctx, "export", func(ctx context.Context) (int, error) {
+				equal(t, orrery.Emit(ctx, 0), nil)
+				if place == "checkpoint" {
+					return 0, orrery.Checkpoint(ctx, 1)
+				}
+				step, _ := orrery.CurrentStep(ctx)
+				return 0, step.SaveCursor(1)
+			}))
+		}), 1, nil)
+		equal(t, strings.Contains(fmt.Sprint(got.Err), "has emitted and then saves a "+place), true)
+	}
+}

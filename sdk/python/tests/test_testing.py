@@ -406,7 +406,7 @@ def test_what_a_job_has_emitted() -> None:
 
 
 @pytest.mark.parametrize("place", ["its cursor", "a checkpoint"])
-def test_a_step_that_emits_and_saves_its_place_is_warned_once(place: str) -> None:
+def test_a_step_that_emits_and_saves_its_place_is_held(place: str) -> None:
     @orrery.handler
     def export(ctx: orrery.Context, _: None) -> None:
         def rows() -> None:
@@ -417,9 +417,8 @@ def test_a_step_that_emits_and_saves_its_place_is_warned_once(place: str) -> Non
 
         ctx.step("rows", rows)
 
-    with TestNode(eager=True) as node:
-        log = str(node.client.submit(export, None).logs())
-    assert log.count(f"emits, and may resume from {place}") == 1
+    with TestNode() as node, pytest.raises(orrery.OrreryError, match=f"{place} after ctx.emit"):
+        node.client.submit(export, None).result()
 
 
 def test_a_step_whose_chunks_the_store_has_lost_runs_again(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -172,7 +172,9 @@ class Attempt {
       case "step": {
         const { fence, children } = await ctx.step(instruction.name, () => {
           this.note({ what: "step-ran", path });
-          return this.emitAround(path, () => this.run(instruction.body, `${path}.`));
+          const body = () => this.run(instruction.body, `${path}.`);
+          // A step that has emitted can't save a checkpoint.
+          return hasCheckpoint(instruction.body) ? body() : this.emitAround(path, body);
         }, { key: path });
         this.note({ what: "step-resolved", path, ranBy: fence });
         return children;

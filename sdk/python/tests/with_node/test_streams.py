@@ -249,21 +249,6 @@ def test_a_refused_stream_fails_the_job(rig: Rig, limit: str) -> None:
     assert ("8 MiB" if is_large else "retention") in error
 
 
-def test_the_log_warns_of_a_step_that_resumes(shared_rig: Rig, effects: Effects) -> None:
-    def run(ctx: orrery.Context, _: None) -> None:
-        def export() -> None:
-            ctx.emit(ctx.current_step().cursor)
-            ctx.step("flush", ctx.emit, "stored", key=1)
-            ctx.current_step().save_cursor(1)
-            effects.do("export", fails=1)
-
-        ctx.step("export", export)
-
-    job = shared_rig.start_def(run)
-    result_of(job)
-    assert log_of(job).count('the step "export" emits, and may resume from its cursor') == 1
-
-
 def test_a_late_result_has_all_its_chunks(shared_rig: Rig) -> None:
     def run(ctx: orrery.Context, _: None) -> None:
         def answer() -> None:

@@ -100,6 +100,8 @@ class Step:
     """A child process has interrupted this try."""
     has_chunks: bool = False
     """This try has emitted, or a step inside it has, perhaps in an earlier attempt."""
+    has_own_chunks: bool = False
+    """This try has emitted outside of inner steps."""
     stop: BaseException | None = None
     """What may have cut this try short before its function returned."""
     has_heard_stop: bool = False

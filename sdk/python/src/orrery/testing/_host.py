@@ -140,7 +140,6 @@ class Host:
                 before = history.checkpoint.get("checkpoint", "null")
                 history.store_checkpoint(report)
                 self._checkpoint_changes += history.checkpoint.get("checkpoint", "null") != before
-                self._log_once(job.stream.checkpoint_warnings())
             case "step":
                 _check_value(report["result"], f"the result of step {json.dumps(report['name'])}")
                 if history.size >= _HISTORY_MAX:
@@ -154,10 +153,8 @@ class Host:
                 ):
                     raise Refusal(422, _NOT_KEPT)
                 job.stream.add(report["entries"])
-                self._log_once(job.stream.cursor_warnings(history.cursors.values()))
             case "cursor":
                 history.cursors[report["name"], report["turn"]] = report
-                self._log_once(job.stream.cursor_warnings([report]))
             case "undo":
                 _check_child(report, self._jobs.handlers)
                 history.is_plain = False
@@ -210,9 +207,6 @@ class Host:
             if "undo" in terms:
                 _check_child({"request": terms["undo"], "payload": "null"}, self._jobs.handlers)
         return self._jobs.begin_waits(self.job, report)
-
-    def _log_once(self, lines: list[str]) -> None:
-        self.job.log += [line for line in lines if line not in self.job.log]
 
     def _conclude(self, end: dict[str, Any]) -> None:
         jobs, job = self._jobs, self.job

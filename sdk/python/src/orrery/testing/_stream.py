@@ -44,13 +44,6 @@ class Stream:
             else:
                 self._unstored[step] = None
 
-    def cursor_warnings(self, cursors: Iterable[Mapping[str, Any]]) -> list[str]:
-        saved = {_step_of(one) for one in cursors if one["value"] != "null"}
-        return [_may_resume(step, "its cursor") for step in self._unstored if step in saved]
-
-    def checkpoint_warnings(self) -> list[str]:
-        return [_may_resume(step, "a checkpoint") for step in self._unstored][:1]
-
     def keep(self, report: Mapping[str, Any]) -> None:
         """The step's result is stored."""
         if "emitted" in report:
@@ -64,14 +57,6 @@ class Stream:
         if self.bytes:
             self.entries.append(Entry(None, None))
             self.bytes = 0
-
-
-def _may_resume(step: str, place: str) -> str:
-    return (
-        f"the step {json.dumps(step)} emits, and may resume from {place}, but the stream keeps only"
-        " the chunks of a step's last try. Emit the earlier ones again when the step resumes, or"
-        " give each part an inner step of its own"
-    )
 
 
 def _step_of(use: Mapping[str, Any]) -> str:

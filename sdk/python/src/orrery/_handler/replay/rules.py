@@ -101,7 +101,7 @@ def broken_by_patch(attempt: AttemptState, patch_id: str) -> str | None:
 
 def broken_by_checkpoint(step: Step | None) -> str | None:
     for one in () if step is None else step.outwards():
-        if one.calls and (one is step or one.has_read_checkpoint):
+        if (one.calls or one.has_own_chunks) and (one is step or one.has_read_checkpoint):
             return broken_by_saving(one, "a checkpoint")
     return None
 
@@ -111,5 +111,10 @@ def broken_by_saving(step: Step, what: str) -> str | None:
         return (
             f'the step "{step.name}" saves {what} after ctx.submit, so a retry would drop that job.'
             " Submit it in an inner step with a key"
+        )
+    if step.has_own_chunks:
+        return (
+            f'the step "{step.name}" saves {what} after ctx.emit, so a retry would lose those'
+            " chunks. Emit them in inner steps with keys"
         )
     return None

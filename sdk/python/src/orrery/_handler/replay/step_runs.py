@@ -109,7 +109,7 @@ class StepRuns:
         with attempt.lock:
             self.has_begun = True
             step.has_chunks, step.is_given_up, step.stop = False, False, None
-            step.has_heard_stop = False
+            step.has_heard_stop = step.has_own_chunks = False
             self.cut_off.add(step)
             self._patience.note_call(step)
             step.run = StepTry(step.name, step.turn, step.try_number, now, order=step.order)

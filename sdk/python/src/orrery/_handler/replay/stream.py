@@ -69,6 +69,7 @@ class Stream:
                 self._reports = StreamReports(attempt.lock, attempt.send, self._break)
             output.batch = self._reports.add({"name": step.name, "turn": step.turn, "value": text})
             output.last = self._reports.count
+            step.has_own_chunks = True
             for one in step.outwards():
                 one.has_chunks = True
             # A late result may still count, so it must have this chunk. And a step with undo may
