@@ -34,17 +34,25 @@ export const DEADLINES: Outbox = { kind: "deadline", title: "a deadline", timing
 /** Ids of deadlines end in this, a dash and a hash, or up to 0.2.0 also in this alone; jobs' own ids must not. */
 const DEADLINE_MARK = "@deadline";
 const DEADLINE_ID = /@deadline(-[0-9a-z]*)?$/;
+/** A deadline that ends sooner than this isn't worth a label, ms. */
+const FAR_MS = 600_000;
 
 /** A deadline tells its job the latest moment that has passed. Its content says whether the job had a large payload. */
 export const DEADLINE_ROUTE: OutboxRoute<"large" | null, number> = {
   outbox: DEADLINES,
   recipient: JOB_KIND,
-  items: (size, { id, atMs }) => {
-    const job = actorId(id.slice(0, id.lastIndexOf(DEADLINE_MARK)));
-    return [{ to: job, item: atMs, isLarge: size === "large" }];
-  },
+  items: (size, { id, atMs }) => [{ to: jobOfDeadline(id), item: atMs, isLarge: size === "large" }],
   messageOf: (momentsMs): JobMessage => ({ kind: "deadline", atMs: Math.max(...momentsMs) }),
 };
+
+export function jobOfDeadline(id: ActorId): ActorId {
+  return actorId(id.slice(0, id.lastIndexOf(DEADLINE_MARK)));
+}
+
+/** By this label, a purge finds the far deadlines of a job. Those of other jobs can have the same. */
+export function farLabelOf(job: ActorId): string {
+  return `of=${(fnv1a(job) >>> 0).toString(36)}`;
+}
 
 /** Tells whether `id` is that of a deadline. */
 export function isDeadlineId(id: string): boolean {
@@ -93,6 +101,7 @@ function draftOfMoments(
     id: actorId(`${id}${DEADLINE_MARK}-${hash}`),
     content: largeInputChars(spec) > 0 ? "large" : null,
     nowMs,
+    labels: Math.max(...moments) > nowMs + FAR_MS ? [farLabelOf(id)] : [],
     momentsMs: [...new Set(moments)].sort((one, other) => one - other),
   });
 }

@@ -365,6 +365,8 @@ export type JobReply =
     readonly warning?: string;
     /** To a request of an attempt: that is current, but asks for more than a job may have. */
     readonly refusal?: string;
+    /** To `purge`: the unique key that the job had. */
+    readonly uniqueKey?: string;
     /** With `refusal`: a later attempt may succeed. */
     readonly mayRetry?: true;
     /** To `wait`. `nextMs`: when the first awaited wait ends by itself. */

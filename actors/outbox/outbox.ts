@@ -51,12 +51,14 @@ export interface Outbox {
 export interface OutboxEntry<Content> extends OutboxTimes {
   readonly content: Content;
   readonly createdAtMs: number;
+  /** By which the store finds it; absent: none. */
+  readonly labels?: readonly string[];
 }
 
 /** What an entry receives. */
 export type OutboxMessage =
-  /** Its time has come. */
-  | { readonly kind: "wake" }
+  /** Its time has come. With `afterMs`, it gets a further moment so long from now instead, unless it is over. */
+  | { readonly kind: "wake"; readonly afterMs?: number }
   /** All was told up to `atMs`; absent: all of it. `gone`: there was no recipient. */
   | { readonly kind: "told"; readonly atMs?: number; readonly gone?: boolean };
 
@@ -119,6 +121,9 @@ export function outboxBehaviour<Content>(outbox: Outbox): OutboxBehaviour<Conten
     receive: (entry, message, { nowMs }) => {
       switch (message.kind) {
         case "wake": {
+          if (message.afterMs !== undefined) {
+            return { state: withMoment(entry, nowMs + message.afterMs), effects: [] };
+          }
           const atMs = outbox.timing.due(entry.momentsMs, nowMs);
           const { content } = entry;
           return {
@@ -146,11 +151,12 @@ export function outboxBehaviour<Content>(outbox: Outbox): OutboxBehaviour<Conten
 /** What a transition at `nowMs` carries, to tell `content` at these moments (outbox.OB1). */
 export function draftOfEntry(
   outbox: Outbox,
-  { id, content, nowMs, momentsMs = [nowMs] }: {
+  { id, content, nowMs, momentsMs = [nowMs], labels = [] }: {
     readonly id: ActorId;
     readonly content: unknown;
     readonly nowMs: number;
     readonly momentsMs?: readonly number[];
+    readonly labels?: readonly string[];
   },
 ): Omit<Draft, "shard"> {
   return {
@@ -158,7 +164,7 @@ export function draftOfEntry(
     kind: outbox.kind,
     createdAtMs: nowMs,
     body: JSON.stringify(content),
-    ...encode(outbox, { momentsMs, overAtMs: null, content }),
+    ...encode(outbox, { momentsMs, overAtMs: null, content, labels }),
   };
 }
 
@@ -169,6 +175,11 @@ export function isTold({ timing }: Outbox, snapshot: Snapshot | undefined): bool
   } catch {
     return true;
   }
+}
+
+function withMoment<Content>(entry: OutboxEntry<Content>, atMs: number): OutboxEntry<Content> {
+  if (entry.overAtMs !== null) return entry;
+  return { ...entry, momentsMs: [...entry.momentsMs, atMs].sort((one, other) => one - other) };
 }
 
 /** While its recipient may still come, a moment stays to be told (outbox.OB4). */
@@ -185,7 +196,7 @@ function acknowledged<Content>(
 
 function encode(
   { kind, timing, isLarge }: Outbox,
-  times: OutboxTimes & { readonly content: unknown },
+  times: Omit<OutboxEntry<unknown>, "createdAtMs">,
 ): Stored {
   const lane = `${kind}/due`;
   const [first] = times.momentsMs;
@@ -196,7 +207,7 @@ function encode(
       lane: isLarge?.(times.content) ? subLane(lane, LARGE_MARK) : lane,
       rank: 0,
       expireAtMs: times.overAtMs,
-      labels: [],
+      labels: times.labels ?? [],
       tally: times.overAtMs === null ? "waiting" : "over",
     },
   };
@@ -207,11 +218,11 @@ function decode<Content>(
   snapshot: Snapshot,
 ): OutboxEntry<Content> {
   return decoded(snapshot.id, title, () => {
-    const { body, createdAtMs } = snapshot;
+    const { body, createdAtMs, index: { labels } } = snapshot;
     const times = withFields(timing.read(snapshot), { overAtMs: "number?" });
     const content = JSON.parse(body);
     check?.(content);
-    return { ...times, createdAtMs, content };
+    return { ...times, createdAtMs, content, ...(labels.length > 0 && { labels }) };
   });
 }
 

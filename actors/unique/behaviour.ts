@@ -26,7 +26,7 @@ import { decoded, withFields } from "../../runtime/unreadable.ts";
 import { draftsOfJob } from "../deadline/job_drafts.ts";
 import type { JobSpec } from "../job/spec.ts";
 import type { FirstSignals } from "../job/waits/key_signal_state.ts";
-import type { KeyHolder } from "./dedup_rule.ts";
+import { type KeyHolder, RELEASED_UNTIL_MS } from "./dedup_rule.ts";
 
 /** `Snapshot.kind` of a unique key. */
 export const UNIQUE_KEY_KIND = "unique";
@@ -79,7 +79,8 @@ export type UniqueKeyMessage =
   | ReadHolder & { readonly kind: "readmit"; readonly holder: KeyHolder }
   /** The job for which the key was reserved exists now. */
   | { readonly kind: "stored"; readonly claim: string }
-  | { readonly kind: "wake" }
+  /** With `later`: that job was purged, so it is looked for after this time at the latest, and not now. */
+  | { readonly kind: "wake"; readonly later?: { readonly jobId: string; readonly afterMs: number } }
   /** The answer to `look`; `startedAtMs`: the job's first start, if it is known. */
   | {
     readonly kind: "looked";
@@ -193,7 +194,7 @@ function receive(
     case "stored":
       return stored(state, message.claim, nowMs);
     case "wake":
-      return wake(state, nowMs);
+      return message.later ? lookEarlier(state, message.later, nowMs) : wake(state, nowMs);
     case "looked":
       return looked(state, message, nowMs);
     case "job-over":
@@ -269,6 +270,19 @@ function wake(state: UniqueKeyState, nowMs: number): UniqueKeyStep {
   };
 }
 
+/** A throttle still needs to know when its period began. */
+function lookEarlier(
+  state: UniqueKeyState,
+  { jobId, afterMs }: { readonly jobId: string; readonly afterMs: number },
+  nowMs: number,
+): UniqueKeyStep {
+  const { holder, lookAtMs } = state;
+  const isInPeriod = holder?.everyMs !== undefined && holder.untilMs !== RELEASED_UNTIL_MS;
+  const atMs = nowMs + afterMs;
+  const isEarlier = !isInPeriod && holder?.jobId === jobId && lookAtMs !== null && atMs < lookAtMs;
+  return { state: isEarlier ? { ...state, lookAtMs: atMs } : state, reply: DONE, effects: [] };
+}
+
 /** The end that the holder waits for has come; the holder is notified until it has confirmed (unique.Q6). */
 function jobOver(state: UniqueKeyState, jobId: string): UniqueKeyStep {
   const { holder } = state;
@@ -289,7 +303,7 @@ function freed(state: UniqueKeyState, jobId: string, nowMs: number): UniqueKeySt
   return { state: free, reply: DONE, effects: [] };
 }
 
-/** An unneeded key (checks come after `keptToMs`) expires; until then another job may still be admitted. */
+/** An unneeded key expires; until then another job may still be admitted. */
 function looked(
   state: UniqueKeyState,
   { jobId, over, isDeleted, startedAtMs = -Infinity }: Extract<
@@ -302,9 +316,9 @@ function looked(
   if (holder?.stage === "reserved" && holder.jobId === jobId) {
     return over ? unreserved(holder, nowMs) : stored(state, holder.claim, nowMs);
   }
-  // The job may have been read before its retry.
-  const isEarly = holder?.retriedVersion !== undefined &&
-    nowMs < holder.dueAtMs + HOLDER_CHECK_EVERY_MS;
+  // The job may have been read before its retry, or have taken the id of a purged one.
+  const isEarly = holder !== null && !isDeleted && (nowMs < holder.keptToMs ||
+    holder.retriedVersion !== undefined && nowMs < holder.dueAtMs + HOLDER_CHECK_EVERY_MS);
   const isFree = over && !isEarly && holder?.jobId === jobId &&
     nowMs >= startedAtMs + Math.max(holder.everyMs ?? 0, KEPT_AFTER_START_MS);
   // A deleted job may have started a moment ago.

@@ -42,5 +42,5 @@ func keyForSignal(ctx context.Context) string {
 				"outside of steps. Send it in a step, or give it an IdempotencyKey")
 		}
 	}
-	return rand.Text()
+	return "orrery-signal-" + rand.Text() // by this beginning, the node deletes its receipt with a purged job
 }

@@ -22,6 +22,7 @@ import { SWEEP_ACTORS_MAX } from "../../runtime/limits.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { mapConcurrently } from "./concurrently.ts";
+import { endLeftovers, type PurgedJob } from "./leftovers.ts";
 import { readEach } from "./read_each.ts";
 import type { Unmet } from "./requests.ts";
 import { releasingThrottle } from "./throttle_release.ts";
@@ -33,7 +34,7 @@ export type PurgeOutcome = {
   readonly warnings?: string[];
 } | Unmet;
 
-type System = Pick<ActorSystem, "readAll" | "ref" | "sweep">;
+type System = Pick<ActorSystem, "find" | "readAll" | "ref" | "sweep">;
 
 /**
  * Purges jobs; their outcomes in the order of their ids, at most `LOAD_IDS_MAX` (services.PG1, ownership.J20). Rejects
@@ -50,12 +51,14 @@ export async function purgeJobs(
     const why = await forgetInFlow(system, { flowId, jobIds });
     if (why !== null) { for (const id of jobIds) kept.set(id, why); }
   }
+  const purged: PurgedJob[] = [];
   const outcomes = await mapConcurrently(
     ids,
     async (id) =>
-      kept.get(id) ?? await releasingThrottle(system, id, () => purge(system, id, onBehalfOf)),
+      kept.get(id) ??
+        await releasingThrottle(system, id, () => purge(system, id, { onBehalfOf, purged })),
   );
-  if (outcomes.some(({ kind }) => kind === "purged")) await sweepPurged(system);
+  if (purged.length > 0) await Promise.all([sweepPurged(system), endLeftovers(system, purged)]);
   return outcomes;
 }
 
@@ -129,16 +132,22 @@ function refusedByFlow(flowId: string, general: string): Unmet {
   return { kind: "refused", state: "completed", why: `the flow ${flowId}: ${general}`, general };
 }
 
+/** Adds the job to `purged` if it is. */
 async function purge(
   system: System,
   id: ActorId,
-  onBehalfOf: OnBehalfOf | undefined,
+  { onBehalfOf, purged }: {
+    readonly onBehalfOf: OnBehalfOf | undefined;
+    readonly purged: PurgedJob[];
+  },
 ): Promise<PurgeOutcome> {
   const ref = system.ref<JobMessage, JobReply>(JOB_KIND, id);
   const outcome = await ref.ask({ kind: "purge", ...(onBehalfOf && { onBehalfOf }) });
   if (outcome.kind !== "replied") return unanswered(outcome);
   const { reply } = outcome;
-  return reply.kind === "refused" || reply.kind === "missing" ? reply : { kind: "purged" };
+  if (reply.kind === "refused" || reply.kind === "missing") return reply;
+  purged.push({ id, uniqueKey: reply.kind === "done" ? reply.uniqueKey : undefined });
+  return { kind: "purged" };
 }
 
 /** Those that are left, if the store is away, go with the node's own sweeps. */

@@ -39,7 +39,9 @@ export function purge(job: JobState): JobStep {
   }
   const spec = { ...SPEC_DEFAULTS, name: "purged", runAtMs: createdAtMs };
   const gone: JobState = { ...newJob(spec, createdAtMs), state, finishedAtMs, purged: true };
-  return withBody({ state: gone, reply: DONE, effects: [] });
+  const { uniqueKey } = job.spec;
+  const reply = uniqueKey === undefined ? DONE : { kind: "done", uniqueKey } as const;
+  return withBody({ state: gone, reply, effects: [] });
 }
 
 /** The same for a job that could be swept by now. A clock that is behind its end doesn't keep it. */

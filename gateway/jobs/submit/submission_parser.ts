@@ -11,7 +11,7 @@ import type { Clock } from "../../../runtime/clock.ts";
 import { withKeyRetention } from "../../../services/jobs/submit/deduplicated_submission.ts";
 import { isOfBatch } from "../../../services/jobs/submit/earlier_try.ts";
 import { fingerprintsOf, namingOf } from "../../../services/jobs/submit/fingerprint.ts";
-import { signalKeptMs } from "../../../services/jobs/submit/key_signaller.ts";
+import { signalKeptMinMs } from "../../../services/jobs/submit/key_signaller.ts";
 import { keySignalOf, payloadErrorsBesideSignal } from "../signal_request.ts";
 import { invalid, Problem } from "../../http/problem.ts";
 import { fieldProblem, keyReused } from "../../http/refusals.ts";
@@ -137,7 +137,7 @@ export class SubmissionParser {
       if (!signal.ok || errors.length > 0) return templateProblem(errors);
       // No Idempotency-Key has a space.
       const id = idempotencyKey ?? (token ? `token ${token}` : undefined);
-      const keptMs = signalKeptMs(spec);
+      const keptMs = signalKeptMinMs(spec, id);
       const isOld = mayBeDeleted({ completedMs: keptMs, failedMs: keptMs }, { ageS });
       const signalled = { ...gate, signal: { ...signal.value, ...(id !== undefined && { id }) } };
       return {

@@ -12,7 +12,7 @@ export function newKey(): string {
 /** For a signal whose sender has given no key. A handler that is being replayed hears of it (handler/replay/resent_signals.ts). */
 export function keyForSignal(): string {
   (globalThis as ReplayHolder)[Symbol.for("orrery.replay")]?.getStore()?.();
-  return newKey();
+  return `orrery-signal-${newKey()}`; // By this beginning, the node deletes its receipt with a purged job.
 }
 
 type ReplayHolder = Record<symbol, { getStore(): (() => void) | undefined } | undefined>;

@@ -37,7 +37,7 @@ export class Execution {
   readonly unmet = new Map<Step, Unmet>();
 
   constructor(
-    private readonly system: Pick<ActorSystem, "readAll" | "ref" | "sweep">,
+    private readonly system: Pick<ActorSystem, "find" | "readAll" | "ref" | "sweep">,
     private readonly request: BulkRequest,
   ) {}
 

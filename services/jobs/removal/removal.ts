@@ -45,7 +45,7 @@ const STILL_AWAITED =
   "a matching job in another batch still waits for it, and would start: repeat the command";
 
 export interface RemovalDeps {
-  readonly system: Pick<ActorSystem, "read" | "readAll" | "journal" | "ref" | "sweep">;
+  readonly system: Pick<ActorSystem, "find" | "read" | "readAll" | "journal" | "ref" | "sweep">;
   readonly clock: Pick<Clock, "wallMs">;
   /** As in `SubmissionDeps`. */
   readonly receipts?: Pick<Receipts, "purged"> | undefined;

@@ -10,6 +10,7 @@ import type { JobMessage, JobReply, OnBehalfOf } from "../../../actors/job/messa
 import type { JobState } from "../../../actors/job/state.ts";
 import { delay } from "../../../runtime/async.ts";
 import type { ActorId } from "../../../runtime/ids.ts";
+import { endLeftovers } from "../leftovers.ts";
 import type { SubmissionDeps } from "./needs.ts";
 import { BUSY_MS_MAX, BUSY_PAUSE_MS } from "./shared_key.ts";
 
@@ -24,6 +25,7 @@ export async function deleteDisplaced(
     const outcome = await ref.ask({ kind: "cancel", ifQueuedBeforeMs, onBehalfOf });
     if (outcome.kind === "replied" && outcome.reply.kind === "done") {
       await ref.ask({ kind: "purge", onBehalfOf });
+      await endLeftovers(system, [{ id }]);
     }
     if (outcome.kind !== "busy") return;
     await delay(BUSY_PAUSE_MS, { clock });

@@ -111,8 +111,17 @@ export function signalKey(
   });
 }
 
-/** How long the receipt of a signal is kept, ms. */
-export function signalKeptMs({ retention }: JobSpec): number {
+/** How long the receipt of a signal with this id is kept even if its job is purged, ms. */
+export function signalKeptMinMs(spec: JobSpec, id: string | undefined): number {
+  return isGenerated(id) ? RECEIPT_KEPT_MIN_MS : signalKeptMs(spec);
+}
+
+/** Our clients' keys begin so. Nobody else has a use for such a key, so its receipt goes with a purge of its job. */
+function isGenerated(id: string | undefined): boolean {
+  return id?.startsWith("orrery-signal-") === true;
+}
+
+function signalKeptMs({ retention }: JobSpec): number {
   return Math.max(retention.completedMs, RECEIPT_KEPT_MIN_MS);
 }
 
@@ -369,12 +378,19 @@ function contentOf({ signal: { name, body } }: Request) {
 }
 
 function receiptOf(
-  { spec, receipt: id, fingerprint }: Request,
+  { spec, signal, receipt: id, fingerprint }: Request,
   { jobId, nowMs }: { readonly jobId: ActorId; readonly nowMs: number },
 ): Omit<Draft, "shard"> | undefined {
   if (id === undefined) return undefined;
   const keptMs = signalKeptMs(spec);
-  return draftOfReceipt({ jobId, fingerprint }, { id, nowMs, keptMs, queue: spec.queue });
+  const goesWithList = isGenerated(signal.id);
+  return draftOfReceipt({ jobId, fingerprint }, {
+    id,
+    nowMs,
+    keptMs,
+    queue: spec.queue,
+    goesWithList,
+  });
 }
 
 /** A job that is deleted already, or no longer the sender's, is shown as this request would have made it. */

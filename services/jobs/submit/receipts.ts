@@ -4,6 +4,7 @@
  * Intuition: no node learns that a client has got its answer. So the receipt of a client's id stays as long as its list,
  * and goes with a purge of that. One record, the mark, says how long the purged receipts would have stayed. A client that
  * repeats an item later than any receipt must stay is told by the mark that nobody knows whether the item was added.
+ * The receipt of a signal whose key a client has generated goes with its job too. No repetition relies on it for that long.
  *
  * Invariant: collect.RC1. The mark is stored before a purge shortens a receipt, and every node reads it.
  * @module
@@ -36,6 +37,11 @@ const MARK = receiptId("purged", "lists");
 /** How long a purge waits for its receipts, ms. Those of a larger one are dealt with after its answer. */
 const PURGE_WAIT_MS = 5_000;
 
+/** Of a list, or of a unique job, which may have got signals, and of their receipts. */
+function hashOf(id: string): string | undefined {
+  return /^([cu][\w-]{43})@/.exec(id)?.[1];
+}
+
 export interface ReceiptsDeps {
   readonly system: Pick<ActorSystem, "create" | "find" | "read" | "ref">;
   readonly clock: Clock;
@@ -52,13 +58,13 @@ export class Receipts {
     await mapConcurrently(ids, (id) => this.#ask(id, message), FIND_LIMIT_MAX);
   }
 
-  /** These jobs have been purged. Most are no lists. */
+  /** These jobs have been purged. Most have no receipts. */
   async purged(jobIds: readonly ActorId[]): Promise<void> {
     const { clock } = this.deps;
-    const lists = jobIds.filter((id) => listHashOf(id) !== undefined);
-    if (lists.length === 0) return;
-    for (let at = 0; at < lists.length; at += FIND_ANY_MAX) {
-      const some = lists.slice(at, at + FIND_ANY_MAX);
+    const jobs = jobIds.filter((id) => hashOf(id) !== undefined);
+    if (jobs.length === 0) return;
+    for (let at = 0; at < jobs.length; at += FIND_ANY_MAX) {
+      const some = jobs.slice(at, at + FIND_ANY_MAX);
       this.#purges = this.#purges.then(() => this.#forget(some)).catch(reportIfBug);
     }
     await deadline(this.#purges, PURGE_WAIT_MS, { clock }).catch(reportIfBug);
@@ -73,9 +79,9 @@ export class Receipts {
     return ((await system.read(MARK))?.index.expireAtMs ?? 0) >= triedAtMs + keptMs;
   }
 
-  async #forget(lists: readonly ActorId[]): Promise<void> {
+  async #forget(jobs: readonly ActorId[]): Promise<void> {
     const { system } = this.deps;
-    await mapConcurrently(lists, (jobId) => {
+    await mapConcurrently(jobs.filter(listHashOf), (jobId) => {
       const key = system.ref<UniqueKeyMessage, unknown>(
         UNIQUE_KEY_KIND,
         uniqueKeyId(nameOfLine(lineOfList(jobId))),
@@ -83,8 +89,8 @@ export class Receipts {
       // It would look by itself only ten minutes after the list was due.
       return key.ask({ kind: "looked", jobId, over: true, isDeleted: true });
     });
-    const labels = new Set(lists.map((id) => `${listHashOf(id)} ${listLabelOf(id)}`));
-    const query = { kind: RECEIPT_KIND, labels: [], anyOf: lists.map(listLabelOf) };
+    const labels = new Set(jobs.map((id) => `${hashOf(id)} ${listLabelOf(id)}`));
+    const query = { kind: RECEIPT_KIND, labels: [], anyOf: [...new Set(jobs.map(listLabelOf))] };
     let cursor: string | null | undefined;
     while (cursor !== null) {
       const page = await system.find({
@@ -95,9 +101,10 @@ export class Receipts {
         ...(cursor && { cursor }),
       });
       const found = page.snapshots
-        .filter(({ id, index }) => labels.has(`${listHashOf(id)} ${index.labels[0]}`));
-      const untilMs = Math.max(0, ...found.map(({ index }) => index.expireAtMs ?? 0));
-      if (found.length > 0 && !await this.#mark(untilMs)) return; // (collect.RC1)
+        .filter(({ id, index }) => labels.has(`${hashOf(id)} ${index.labels[0]}`));
+      const ofItems = found.filter(({ id }) => listHashOf(id));
+      const untilMs = Math.max(0, ...ofItems.map(({ index }) => index.expireAtMs ?? 0));
+      if (ofItems.length > 0 && !await this.#mark(untilMs)) return; // (collect.RC1)
       await this.tell(found.map(({ id }) => id), { kind: "list-purged" });
       cursor = page.cursor;
     }

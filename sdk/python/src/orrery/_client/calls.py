@@ -214,7 +214,10 @@ def _way_of(request: Mapping[str, Any]) -> Literal["bulk", "serial", "alone"]:
 
 def _key_of_signal(given: str | None) -> str:
     """Nothing else tells a repetition, which may meet another job of the signal's unique key."""
-    return secrets.token_hex(16) if given is None else check_header(given, "the idempotency key")
+    if given is None:
+        # By this beginning, the node deletes its receipt with a purged job.
+        return f"orrery-signal-{secrets.token_hex(16)}"
+    return check_header(given, "the idempotency key")
 
 
 def _key_of_signal_by_key(given: str | None) -> str:
