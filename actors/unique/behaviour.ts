@@ -270,7 +270,7 @@ function wake(state: UniqueKeyState, nowMs: number): UniqueKeyStep {
   };
 }
 
-/** A throttle still needs to know when its period began. */
+/** The period of a throttle may have begun just now, and has to pass first. */
 function lookEarlier(
   state: UniqueKeyState,
   { jobId, afterMs }: { readonly jobId: string; readonly afterMs: number },
@@ -278,8 +278,8 @@ function lookEarlier(
 ): UniqueKeyStep {
   const { holder, lookAtMs } = state;
   const isInPeriod = holder?.everyMs !== undefined && holder.untilMs !== RELEASED_UNTIL_MS;
-  const atMs = nowMs + afterMs;
-  const isEarlier = !isInPeriod && holder?.jobId === jobId && lookAtMs !== null && atMs < lookAtMs;
+  const atMs = (isInPeriod ? Math.max(holder.keptToMs, nowMs + holder.everyMs!) : nowMs) + afterMs;
+  const isEarlier = holder?.jobId === jobId && lookAtMs !== null && atMs < lookAtMs;
   return { state: isEarlier ? { ...state, lookAtMs: atMs } : state, reply: DONE, effects: [] };
 }
 

@@ -11,7 +11,7 @@ const FAR = { expires: "30d", sla: { cancelAfter: "30d", finishWithin: "20d" } }
 
 async function scene() {
   const work = defineJob({ name: "work", run: () => {} });
-  const waits = defineJob({ name: "waits", run: (ctx) => ctx.sleep("1d") });
+  const waits = defineJob({ name: "waits", run: (ctx) => ctx.waitFor("go") });
   const node = await protocolNode({}, [work, waits]);
   const { world, until } = node;
   const client = createClient({
@@ -19,7 +19,8 @@ async function scene() {
     fetch: (...asked) => until(Promise.resolve(world.gateway.fetch(new Request(...asked)))),
   });
   const records = async () => {
-    const all = Object.keys(STORED_KINDS).map((kind) =>
+    // The history has only numbers.
+    const all = Object.keys(STORED_KINDS).filter((kind) => kind !== "history").map((kind) =>
       Array.fromAsync(everyActor(world.store, kind))
     );
     return (await Promise.all(all)).flat().map(({ kind, id }) => `${kind} ${id}`);
@@ -43,7 +44,6 @@ Deno.test("a quarter of an hour after a purge, the store has nothing of the jobs
     { unique: { key: "c" }, id: "own", delay: "10d" },
     { unique: displacing, delay: "10d", ...FAR },
     { unique: displacing, delay: "11d", ...FAR },
-    { unique: { key: "e" }, signal: { name: "s" } },
     { debounce: { key: "f", wait: "1d" }, ...FAR },
     { throttle: { key: "g", every: "1m" } },
     { queue: "ordered", concurrencyKey: "h" },
@@ -51,11 +51,16 @@ Deno.test("a quarter of an hour after a purge, the store has nothing of the jobs
   ] as const;
   for (const options of all) await client.submit("work", null, options);
   const waiting = await client.submit("waits", null, FAR);
+  const signalled = await client.submit("waits", null, {
+    unique: { key: "e" },
+    signal: { name: "go" },
+  });
   await ask("PATCH /job/changed", { delay: "12d" });
   await pass(1_000);
   assert.ok((await records()).filter((one) => one.startsWith("deadline")).length >= 8);
   await waiting.cancel();
   await waiting.purge();
+  await signalled.purge();
   await ask("POST /jobs/cancel", { name: "work" });
   await ask("POST /jobs/purge", { name: "work" });
   assert.equal((await client.counts()).total, 0);
