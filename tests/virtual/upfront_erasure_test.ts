@@ -73,6 +73,7 @@ Deno.test("a purge that breaks off after any write starts nothing, and its repet
     const dying: RemovalDeps["system"] = {
       read: (id) => system.read(id),
       readAll: (...asked) => system.readAll(...asked),
+      find: (query) => system.find(query),
       journal: (query) => system.journal(query),
       sweep: (query) => system.sweep(query),
       ref: (kind, id) => {
