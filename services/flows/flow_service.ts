@@ -36,7 +36,7 @@ import { createWithinQuota } from "../jobs/reserve_quota.ts";
 import { queuesWithin } from "../jobs/search.ts";
 import { idempotentJobId, namedId } from "../jobs/submit/submission.ts";
 import { type FirstPlacesDeps, takeFirstPlaces } from "./first_places.ts";
-import { takenIdWarnings } from "./taken_ids.ts";
+import { checkJobIds } from "./taken_ids.ts";
 import { readParents } from "./parents.ts";
 import type {
   FlowCreation,
@@ -53,6 +53,7 @@ const LIST_READ_MAX = 10;
 
 /** Jobs of an earlier flow that are looked at before its id is used again. */
 const EARLIER_JOBS_MAX = 100;
+const IN_OTHER_QUEUE = "choose another jobId, because a job in another queue has this one";
 
 /** What the service needs of the node. */
 export interface FlowServiceDeps extends FirstPlacesDeps {
@@ -82,19 +83,27 @@ class Flows implements FlowService {
 
   async create(plan: FlowPlan, naming: Naming): Promise<FlowCreation> {
     const confirm = this.deps.system.beginReads?.();
-    const ofIds = await takenIdWarnings(this.#indexes, plan, this.deps.clock.wallMs());
+    const ofIds = await checkJobIds(this.#indexes, plan, this.deps.clock.wallMs());
+    const exists = async () => {
+      const id = namedId(naming);
+      return id !== undefined && await this.get(id) !== undefined;
+    };
+    const [taken] = ofIds.taken;
+    // The repetition of a request is answered by what its first try has done.
+    const mayBeDeleted = naming.kind !== "generated" && naming.mayBeDeleted;
+    if (taken !== undefined && !mayBeDeleted && !await exists()) {
+      await confirm?.(); // (submit.U6)
+      return { kind: "taken", id: taken, why: IN_OTHER_QUEUE };
+    }
     const outcome = await createWithinQuota(this.deps.quotas, {
       jobs: jobsOfPlan(plan).map(({ job }) => job),
       create: () => this.#create(plan, naming),
-      exists: async () => {
-        const id = namedId(naming);
-        return id !== undefined && await this.get(id) !== undefined;
-      },
+      exists,
     });
     if (outcome.kind !== "accepted") await confirm?.(); // (submit.U6)
     if (!("record" in outcome)) return outcome;
     const warnings = [
-      ...outcome.kind === "accepted" ? ofIds : [],
+      ...outcome.kind === "accepted" ? ofIds.warnings : [],
       ...await takeFirstPlaces(this.deps, plan, outcome.record),
     ];
     return warnings.length > 0 ? { ...outcome, warnings } : outcome;

@@ -1,5 +1,5 @@
 /**
- * TakenIds: warns of the jobs that an upfront flow finds under its ids, and can't use, hold back or list.
+ * TakenIds: the jobs that an upfront flow finds under its ids, and can't use, hold back or list.
  * @module
  */
 import type { FlowPlan } from "../../actors/flow/spec.ts";
@@ -12,12 +12,12 @@ import { readEach } from "../jobs/read_each.ts";
 const NAMED_MAX = 10;
 const UNFINISHED = (["scheduled", "pending", "running", "retrying"] as const).map(label.state);
 
-/** Rejects with `Fault`. */
-export async function takenIdWarnings(
+/** `taken`: the ids of jobs in other queues. Rejects with `Fault`. */
+export async function checkJobIds(
   system: Pick<ActorSystem, "readAll">,
   { nodes, jobIds = [] }: FlowPlan,
   nowMs: number,
-): Promise<string[]> {
+): Promise<{ readonly taken: readonly string[]; readonly warnings: readonly string[] }> {
   const byId = new Map(jobIds.map((id, at) => [id, nodes[at]!]));
   const taken: string[] = [];
   const free: string[] = [];
@@ -32,13 +32,7 @@ export async function takenIdWarnings(
     const joins = taken.at(-1) !== id && !index.labels.includes(label.state("completed"));
     if (joins && index.labels.length >= LABELS_MAX) unlisted.push(id);
   }
-  return [
-    ...naming(
-      taken,
-      (ids) =>
-        `jobs in other queues have these ids: ${ids}. The flow counts its own jobs with these ids ` +
-        "as failed, without running them: submit it again with other ids",
-    ),
+  const warnings = [
     ...naming(
       free,
       (ids) =>
@@ -52,6 +46,7 @@ export async function takenIdWarnings(
         `find them under this one: ${ids}. They run as planned, and the flow itself shows them`,
     ),
   ];
+  return { taken, warnings };
 }
 
 function naming(ids: readonly string[], textOf: (ids: string) => string): string[] {

@@ -27,12 +27,14 @@ Deno.test("the retry of a job that waits for its parents doesn't claim to start 
   assert.equal((await client.job("ship").retry()).warnings, undefined);
 });
 
-Deno.test("an upfront flow warns of an id that is taken in another queue", async () => {
+Deno.test("an upfront flow is refused if an id is taken in another queue", async () => {
   const { client } = removalNode();
   for (const id of ["a", "b"]) await client.submit("work", null, { id, ...LATER });
   const jobs = [job("a", [], { queue: "other" }), job("b"), job("c")];
-  const { warnings } = await client.flows.submit({ upfront: true, jobs });
-  assert.match(String(warnings), /^jobs in other queues have these ids: a\./);
+  const message = /choose another jobId, because a job in another queue has this one: a/;
+  await assert.rejects(client.flows.submit({ upfront: true, jobs }), { status: 409, message });
+  await assert.rejects(client.job("c").get(), { status: 404 });
+  await client.flows.submit({ upfront: true, jobs: jobs.slice(1) });
 });
 
 Deno.test("the filter flowId finds a job under each of its flows", async () => {

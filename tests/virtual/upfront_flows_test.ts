@@ -29,6 +29,18 @@ function setup() {
   };
 }
 
+/** Submits a flow whose first read finds nothing, as if its ids were taken just after that. */
+async function submitUnseen(node: ReturnType<typeof setup>, ...jobs: ReturnType<typeof job>[]) {
+  const { store } = node.world;
+  const { load } = store;
+  store.load = (ids, options) => {
+    if (!ids.some((id) => id === jobs[0]!.jobId)) return load.call(store, ids, options);
+    store.load = load;
+    return Promise.resolve(ids.map(() => undefined));
+  };
+  await node.submit(...jobs);
+}
+
 const CURES = {
   "retried": ({ client }) => client.job("bad").retry(),
   "purged": ({ client }) => client.job("bad").purge(),
@@ -133,14 +145,16 @@ Deno.test("delay, expiry and service level of an upfront job count from its rele
 Deno.test("an upfront flow neither uses nor reads a job of another queue", async () => {
   const node = setup();
   await node.client.submit("work", null, { id: "a", queue: "others" });
-  await node.submit(job("a"), job("b", ["a"]));
+  await node.pass("1s");
+  await submitUnseen(node, job("a"), job("b", ["a"]));
   const [parent] = await node.client.flows.parents("f", "b");
   assert.deepEqual([parent!.state, parent!.result, node.ran], ["failed", undefined, ["a"]]);
   assert.equal((await node.client.flows.get("f")).jobs[0]!.error?.name, "IdTaken");
 });
 
 Deno.test("an upfront flow gets nothing of an earlier flow with its id in another queue", async () => {
-  const { client, pass, submit, world: { store, clock } } = setup();
+  const node = setup();
+  const { client, pass, submit, world: { store, clock } } = node;
   // Only a job's first flow keeps its id reserved.
   const theirs = job("a", [], { queue: "others", delay: "1m" });
   await client.flows.submit({ upfront: true, jobs: [theirs] });
@@ -148,7 +162,7 @@ Deno.test("an upfront flow gets nothing of an earlier flow with its id in anothe
   await submit(theirs);
   await pass("1h");
   await store.sweep({ nowMs: clock.wallMs(), limit: 500 });
-  await submit(job("a"), job("b", ["a"]));
+  await submitUnseen(node, job("a"), job("b", ["a"]));
   await client.job("a").purge();
   await pass("1s");
   const [parent] = await client.flows.parents("f", "b");
