@@ -8,6 +8,7 @@ import type { ReportEvents } from "./alert/event.ts";
 import type { ActorHost } from "./host_driver.ts";
 import type { BeginTrace } from "./job/job_trace.ts";
 import type { FanOutQuotas, QuotaAccount } from "./job/quota/quota_counter.ts";
+import type { JobTemplate } from "./job/spec.ts";
 import type { IsForWorkers } from "./job/worker_lanes.ts";
 import type { NodeSettings } from "./node_settings.ts";
 
@@ -44,6 +45,8 @@ export interface FeatureNode {
   /** Tells whether new jobs of a queue take a place in the order of their key. */
   readonly isOrdered: (queue: string) => boolean;
   readonly isForWorkers: IsForWorkers;
+  /** Gives the job of a schedule the options that its handler declares now. */
+  readonly currentJobOf: (job: JobTemplate) => JobTemplate;
   /** The parts of another feature, which is installed first if it isn't yet. */
   partsOf<Parts>(feature: { readonly install: (node: FeatureNode) => Parts }): Parts;
 }

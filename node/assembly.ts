@@ -7,7 +7,7 @@ import { IdMaker } from "../runtime/ids.ts";
 import { ActorHost } from "../actors/host_driver.ts";
 import { STORED_KINDS } from "../actors/features.ts";
 import type { Quotas } from "../actors/job/quota/quotas_driver.ts";
-import type { RetryPolicy } from "../actors/job/spec.ts";
+import type { JobTemplate, RetryPolicy } from "../actors/job/spec.ts";
 import { requiresAuthentication } from "../config/relations.ts";
 import type { Config } from "../config/schema.ts";
 import { HistoryGate } from "../dispatch/history_gate_driver.ts";
@@ -143,6 +143,7 @@ export function assemble(options: AssemblyOptions): Assembly {
     histories: new HistoryGate(options.memory, (lane) => system.capacityFreed(lane)),
     traceDispatch: traces?.dispatch.bind(traces),
     isOrdered: (queue) => queues.isOrdered(queue),
+    currentJobOf: (job): JobTemplate => declarations.currentJobOf(job),
     runsAtMostOnce: ({ name, queue }): boolean =>
       declarations.optionsOf(name, queue)?.delivery === "at-most-once",
     maxPostponementsOf: ({ name, queue }): number | undefined =>

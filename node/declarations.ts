@@ -12,7 +12,9 @@ import { PeerAnnouncements } from "../dispatch/peer_announcements_driver.ts";
 import { scheduleQueueOf } from "../dispatch/workers/protocol.ts";
 import type { WorkerRegistry } from "../dispatch/workers/registry_driver.ts";
 import type { Config } from "../config/schema.ts";
-import { jobTemplate, type OptionsOf, type QueueOf } from "../gateway/jobs/job_request.ts";
+import type { CurrentJobOf } from "../actors/schedule/handler_options.ts";
+import type { OptionsOf, QueueOf } from "../gateway/jobs/job_request.ts";
+import { currentJob } from "../gateway/schedules/own_options.ts";
 import { readDeclaredSchedules } from "../gateway/schedules/declared_schedule.ts";
 import { DeclarationWriter } from "../services/declarations/declaration_writer.ts";
 import { Declarations, type DeclaredRetry } from "../services/declarations/declarations.ts";
@@ -82,6 +84,11 @@ export class NodeDeclarations {
 
   readonly optionsOf: OptionsOf = (name, queue) => this.#declarations.optionsOf(name, queue);
 
+  readonly currentJobOf: CurrentJobOf = (job) => {
+    const { retention } = this.#options.config;
+    return currentJob(job, { retention, optionsOf: this.optionsOf, retryOf: () => undefined });
+  };
+
   readonly declaredRetry: DeclaredRetry = (name, namespaces) =>
     this.#declarations.retryOf(name, namespaces);
 
@@ -119,20 +126,11 @@ export class NodeDeclarations {
   }
 
   schedules(service: ScheduleService): ScheduleService {
-    const { config: { retention }, host: { clock } } = this.#options;
-    const defaults = {
-      retention,
-      optionsOf: this.optionsOf,
-      retryOf: () => undefined,
-    };
     return withDeclarations(service, {
-      clock,
+      clock: this.#options.host.clock,
       declarations: this.#declarations,
       writer: this.#writer,
-      plainJobOf({ name, queue }) {
-        const made = jobTemplate({ name, queue }, defaults);
-        return made.ok ? made.template : undefined;
-      },
+      currentJobOf: this.currentJobOf,
     });
   }
 

@@ -5,6 +5,7 @@
  * @module
  */
 
+import type { DefaultOptions } from "./default_options.ts";
 import type { ActorId } from "../../runtime/ids.ts";
 
 /** The rules for retries. */
@@ -240,17 +241,22 @@ export const SPEC_DEFAULTS: Omit<JobSpec, "name" | "runAtMs"> = {
 export const TAGS_MAX = 20;
 
 /** The job of each fire, without the fields that the fire sets. */
-export type JobTemplate = Omit<
-  JobSpec,
-  | "runAtMs"
-  | "keepsPlace"
-  | "nominalAtMs"
-  | "traceId"
-  | "parentSpanId"
-  | "fingerprint"
-  | "scheduleId"
-  | "observer"
-  | "flowId"
-  | "parents"
-  | "submittedBy"
->;
+export type JobTemplate =
+  & Omit<
+    JobSpec,
+    | "runAtMs"
+    | "keepsPlace"
+    | "nominalAtMs"
+    | "traceId"
+    | "parentSpanId"
+    | "fingerprint"
+    | "scheduleId"
+    | "observer"
+    | "flowId"
+    | "parents"
+    | "submittedBy"
+  >
+  & {
+    /** For a schedule from the API: the options that its request has named. The others follow its handler. */
+    readonly ownOptions?: DefaultOptions;
+  };

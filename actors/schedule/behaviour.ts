@@ -160,7 +160,6 @@ function replaced(
     turn.closeIncidents("no longer has alertAfterFailures", ["schedule.failing"]);
   }
   turn.respecify(spec);
-  turn.set({ replacedAtMs: nowMs });
   if (state === "deleted") {
     // Starts again, except for runs that may go on: they stay open (schedule.H3).
     const begun = { createdAtMs: nowMs, deletedAtMs: null, fired: 0, last: null };

@@ -10,6 +10,7 @@ import { withRoutedJobs } from "../job/worker_lanes.ts";
 import { withOrderedJobs } from "../order/turns.ts";
 import { scheduleBehaviour } from "./behaviour.ts";
 import { decodeSchedule, SCHEDULE_KIND } from "./codec.ts";
+import { withHandlerOptions } from "./handler_options.ts";
 import { SCHEDULE_ID_SUFFIX } from "./ids.ts";
 import { LEDGER_STREAM } from "./ledger.ts";
 import { Recurrences } from "./recurrence/recurrences.ts";
@@ -30,7 +31,7 @@ export const scheduleFeature = {
     { has: (id) => FIRE_ID.test(id), rule: "must not end in @ and a time", ofJobs: true },
     { has: (id) => TRIGGER_ID.test(id), rule: "must not end in @trigger-…", ofJobs: true },
   ],
-  install({ host, report, beginTrace, quotas, isOrdered, isForWorkers, partsOf }) {
+  install({ host, report, beginTrace, quotas, isOrdered, isForWorkers, currentJobOf, partsOf }) {
     const { system, clock, log } = host;
     const recurrences = new Recurrences(partsOf(calendarFeature).cache.isExcluded);
     const driver = new ScheduleDriver({
@@ -53,7 +54,10 @@ export const scheduleFeature = {
       { report, beginTrace, quotas },
     );
     host.register({
-      behaviour: withOrderedJobs(withRoutedJobs(behaviour, isForWorkers), isOrdered),
+      behaviour: withOrderedJobs(
+        withRoutedJobs(withHandlerOptions(behaviour, currentJobOf), isForWorkers),
+        isOrdered,
+      ),
       perform: (effect, snapshot) => driver.perform(effect, snapshot),
       admission: AWAKE_MAX,
     });

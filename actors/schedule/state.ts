@@ -46,8 +46,6 @@ export interface ScheduleState {
   readonly spec: ScheduleSpec;
   /** When it was created, or restored after it was deleted, ms. */
   readonly createdAtMs: number;
-  /** When its spec was last replaced, ms; absent: never, or before 0.7.0. */
-  readonly replacedAtMs?: number;
   readonly state: ScheduleStateName;
   /** Why it is paused, for users. */
   readonly pauseNote: string | null;

@@ -32,6 +32,7 @@ import {
   templateProblem,
 } from "../jobs/job_request.ts";
 import { mayBeDeleted } from "../http/retry_age.ts";
+import { withOwnOptions } from "../schedules/own_options.ts";
 import { check, type FieldError } from "../schemas/validate.ts";
 import { upfrontErrorsOf } from "./upfront_rules.ts";
 
@@ -128,7 +129,7 @@ function jobOf(
   const made = jobTemplate(request, defaults);
   if (made.ok) {
     return {
-      job: made.template,
+      job: defaults.mayBeShown ? withOwnOptions(made.template, request, defaults) : made.template,
       runAtMs: request.runAt ?? null,
       delayMs: request.delay ?? 0,
     };

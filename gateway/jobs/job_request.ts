@@ -249,7 +249,7 @@ export interface JobDefaults {
   readonly queueOf?: QueueOf | undefined;
   /** The other options that the handler declares; absent: none declares any. */
   readonly optionsOf?: OptionsOf | undefined;
-  /** The request may be a schedule as it was shown, where `at-least-once` is only the default (gateway.V4). */
+  /** It is for a schedule from the API. The request may be one as it was shown, where `at-least-once` is only the default (gateway.V4). */
   readonly mayBeShown?: boolean;
   /** `limits.valueKiB`; absent: it is the job of a schedule. */
   readonly valueBytesMax?: number | undefined;
@@ -329,7 +329,7 @@ export function jobSpec(request: JobRequest, context: SpecContext): SpecResult {
 }
 
 /** A job is shown with its delivery and all retry rules, also if it never gets a retry, and may be sent back so. */
-function isCopy({ delivery, retry }: JobTemplateRequest): boolean {
+export function isCopy({ delivery, retry }: JobTemplateRequest): boolean {
   return delivery !== undefined && RETRY_RULES.every((rule) => retry?.[rule] !== undefined);
 }
 

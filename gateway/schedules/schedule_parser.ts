@@ -12,6 +12,7 @@ import type { ScheduleSpec } from "../../actors/schedule/spec.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { invariant } from "../../runtime/fault.ts";
 import { FlowParser } from "../flows/flow_parser.ts";
+import { withOwnOptions } from "./own_options.ts";
 import { invalid, Problem } from "../http/problem.ts";
 import { FIRES_CHECKED_MAX } from "../../services/limits.ts";
 import type { z } from "../../deps.ts";
@@ -128,9 +129,11 @@ export class ScheduleParser {
   }
 
   #submission({ id, timing, job, at, caller }: Parts): ScheduleSubmission | Problem {
-    const made = scheduleSpec({ timing, job }, { ...this.options.defaults, caller });
+    const defaults = { ...this.options.defaults, caller };
+    const made = scheduleSpec({ timing, job }, defaults);
     if (!made.ok) return templateProblem(under(at.job, made.errors));
-    return this.#checked({ id, spec: made.spec, at: at.timing });
+    const spec = { ...made.spec, job: withOwnOptions(made.spec.job, job, defaults) };
+    return this.#checked({ id, spec, at: at.timing });
   }
 
   #checked(

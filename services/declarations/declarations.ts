@@ -106,14 +106,6 @@ export class Declarations {
     return all && declaredOptions(all, queue);
   }
 
-  /** Of the stored declarations that apply to jobs of this name in this queue, the one that has changed last. */
-  lastChangeOf(name: string, queue: string): Declaration | undefined {
-    return this.#current().byHandler.get(name)
-      ?.filter(({ namespaces }) => covers(namespaces, queue))
-      .flatMap(({ namespaces }) => this.stored({ handler: name, namespaces }) ?? [])
-      .sort((one, other) => other.revision - one.revision)[0];
-  }
-
   /** As {@link DeclaredRetry}. The rules of another team's workers are not shown. */
   retryOf(name: string, namespaces: readonly string[] | null): HandlerRetry | undefined {
     const { live, byHandler } = this.#current();

@@ -6,14 +6,15 @@
  * @module
  */
 import { covers } from "../../actors/queue/namespaces.ts";
+import type { CurrentJobOf } from "../../actors/schedule/handler_options.ts";
 import { undeclaredOf } from "../../actors/schedule/problems.ts";
+import { withEachJob } from "../../actors/schedule/run/run.ts";
 import { delay } from "../../runtime/async.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { decorate } from "../decorate.ts";
 import type { ScheduleOutcome, ScheduleRecord, ScheduleService } from "../schedules/service.ts";
 import type { Declarations } from "./declarations.ts";
 import type { DeclarationWriter } from "./declaration_writer.ts";
-import { type PlainJobOf, staleOptionWarnings } from "./stale_options.ts";
 
 /** The pauses of a request for a schedule that is declared but not stored yet, ms: five seconds in all. */
 const PAUSES_MS = [5, 15, 30, 50, 150, ...new Array<number>(19).fill(250)];
@@ -22,7 +23,7 @@ export interface DeclaredScheduleDeps {
   readonly clock: Pick<Clock, "after">;
   readonly declarations: Declarations;
   readonly writer: Pick<DeclarationWriter, "isBusy" | "hasProblem" | "scheduleDeleted">;
-  readonly plainJobOf: PlainJobOf;
+  readonly currentJobOf: CurrentJobOf;
 }
 
 export function withDeclarations(
@@ -43,7 +44,10 @@ export function withDeclarations(
     }
     return await ask();
   }
-  const show = (record: ScheduleRecord) => withStatus(record, deps);
+  const show = (record: ScheduleRecord) => {
+    const spec = withEachJob(record.schedule.spec, deps.currentJobOf);
+    return withStatus({ ...record, schedule: { ...record.schedule, spec } }, deps);
+  };
   const shown = <Outcome extends object>(outcome: Outcome): Outcome =>
     "record" in outcome ? { ...outcome, record: show(outcome.record as ScheduleRecord) } : outcome;
   const refusal = async (id: string): Promise<ScheduleOutcome | undefined> => {
@@ -89,7 +93,7 @@ function withStatus(record: ScheduleRecord, deps: DeclaredScheduleDeps): Schedul
   const isDeclared = declarations.isDeclared(id, spec);
   const orphaned = spec.declared !== undefined && !isDeclared;
   if (state === "deleted") return { ...record, orphaned };
-  const warnings = [...record.warnings ?? [], ...staleOptionWarnings(record.schedule, deps)];
+  const warnings = [...record.warnings ?? []];
   // Once it is one of the schedule's problems, that says more.
   if (orphaned && undeclaredOf(record.schedule) === null) {
     warnings.push(

@@ -188,6 +188,7 @@ export class SimProcess {
         },
       },
       beginTrace: undefined,
+      currentJobOf: (job) => job,
       failsOnMismatch: false,
       report: () => [],
       pauses: new NamedPauses(),

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { makeWorld } from "../../node/test_node/test_node.ts";
 import { TimeKeeper } from "../../node/test_node/time_keeper.ts";
-import type { Schedule } from "../../sdk/typescript/client.ts";
+import type { Job, Schedule } from "../../sdk/typescript/client.ts";
 
 type Body = Schedule & { readonly queue: string; readonly detail: string };
 
@@ -180,43 +180,26 @@ Deno.test("declared schedules can be triggered as soon as their worker has start
   await ask("POST /schedule/other/trigger", undefined, 404);
 });
 
-Deno.test("a schedule of the API warns of its handler's old options until it is saved again", async () => {
+Deno.test("a schedule from the API takes its handler's options at each fire, but keeps its own", async () => {
   const { ask, start, wait } = setup();
-  const warnings = async () => (await ask("GET /schedule/nightly")).warnings;
-  const save = () =>
-    ask("PUT /schedule/nightly", { ...BY_HAND, job: { name: "report", priority: 3 } });
-  const stop = await start({ name: "report", delivery: "at-most-once" });
-  await save();
-  assert.equal(await warnings(), undefined);
+  const job = { name: "report", tags: ["own"], metadata: { by: "schedule" } };
+  const stop = await start({
+    name: "report",
+    priority: 3,
+    delivery: "at-most-once",
+    expires: "1d",
+  });
+  await ask("PUT /schedule/job", { every: "1h", job });
+  await ask("PUT /schedule/flow", { every: "1h", flow: { jobs: [{ job }] } });
+  await ask("PUT /schedule/copy", { every: "1h", job: (await ask("GET /schedule/job")).job });
   await stop();
-  await start({ name: "report", retry: { attempts: 5 } });
-  await wait(600_000);
-  assert.match(
-    `${await warnings()}`,
-    /handler report has changed .* keep their priority, delivery\./,
+  await start({ name: "report", priority: 5, tags: ["new"], concurrencyKey: "acme" });
+  await wait(3_700_000);
+  const { jobs } = await ask("GET /jobs") as unknown as { jobs: Job[] };
+  assert.deepEqual(
+    jobs.map((one) => [one.priority, one.delivery, one.concurrencyKey, one.tags, one.expiresAt]),
+    new Array(3).fill([5, "at-least-once", "acme", ["own"], null]),
   );
-  assert.equal((await save()).job?.delivery, "at-least-once");
-  assert.equal(await warnings(), undefined);
-});
-
-Deno.test("so does a schedule of a flow, once for each handler", async () => {
-  const { ask, start, wait } = setup();
-  const warnings = async () => (await ask("GET /schedule/nightly")).warnings;
-  const jobs = ["a", "b"].map((key) => ({ key, job: { name: "report" } }));
-  const flow = { jobs: [...jobs, { job: { name: "echo" } }] };
-  const save = () => ask("PUT /schedule/nightly", { cron: "0 9 * * *", flow });
-  const deploy = async (options: object) => {
-    await stop();
-    stop = await start({ name: "report", ...options });
-    await wait(600_000);
-  };
-  let stop = await start({ name: "report", priority: 3 });
-  await save();
-  await deploy({ priority: 3, queue: "default" });
-  assert.equal(await warnings(), undefined);
-  await deploy({ priority: 5 });
-  assert.equal((await warnings())?.length, 1);
-  assert.match(`${await warnings()}`, /handler report has changed .* keep their priority\./);
-  await save();
-  assert.equal(await warnings(), undefined);
+  const shown = await ask("GET /schedule/job");
+  assert.deepEqual([shown.job?.priority, shown.job?.metadata], [5, job.metadata]);
 });

@@ -1,0 +1,64 @@
+/**
+ * OwnOptions: tells the options that a schedule has named for a job from those of its handler, which can change.
+ * @module
+ */
+import type { DefaultOptionName } from "../../actors/job/default_options.ts";
+import type { JobTemplate } from "../../actors/job/spec.ts";
+import {
+  isCopy,
+  type JobDefaults,
+  jobTemplate,
+  type JobTemplateRequest,
+} from "../jobs/job_request.ts";
+
+/** The options that follow the handler, and their fields in a template. */
+const FIELDS = {
+  priority: "priority",
+  expires: "expiry",
+  sla: "sla",
+  delivery: "delivery",
+  tags: "tags",
+  retention: "retention",
+  concurrencyKey: "concurrencyKey",
+  metadata: "metadata",
+  maxPostponements: "maxPostponements",
+} as const satisfies Record<Exclude<DefaultOptionName, "collect">, keyof JobTemplate>;
+
+/** `job`, which `request` has made, with its `ownOptions`. */
+export function withOwnOptions(
+  job: JobTemplate,
+  request: JobTemplateRequest,
+  defaults: JobDefaults,
+): JobTemplate {
+  // A schedule that was shown and is sent back has its handler's values too.
+  const plain = isCopy(request) ? withOnly({}, job, defaults) : undefined;
+  const isOwn = ([name, field]: [string, keyof JobTemplate]) =>
+    name === "delivery" && job.delivery === "at-least-once"
+      ? job.hasOwnDelivery
+      : plain === undefined || JSON.stringify(plain[field]) !== JSON.stringify(job[field]);
+  const own = Object.entries(FIELDS).filter(isOwn)
+    .map(([name]) => [name, request[name as keyof typeof FIELDS]])
+    .filter(([, value]) => value !== undefined);
+  return { ...job, ownOptions: Object.fromEntries(own) };
+}
+
+/** `job` with the options that its handler declares now. One that was stored without `ownOptions` stays as it is. */
+export function currentJob(
+  { ownOptions, ...job }: JobTemplate,
+  defaults: JobDefaults,
+): JobTemplate {
+  const now = ownOptions && withOnly(ownOptions, job, defaults);
+  if (now === undefined) return job;
+  const { expiry: _, metadata: _metadata, maxPostponements: _max, followsPriority, ...rest } = job;
+  // A priority that the handler has declared meanwhile goes before that of a flow.
+  const follows = followsPriority && now.priority === 0 && { followsPriority };
+  const options = Object.values(FIELDS).filter((field) => now[field] !== undefined)
+    .map((field) => [field, now[field]]);
+  return { ...rest, ...follows, ...Object.fromEntries(options) };
+}
+
+/** A job of this handler and queue with only these validated options. Undefined: it would be refused. */
+function withOnly(options: object, { name, queue }: JobTemplate, defaults: JobDefaults) {
+  const made = jobTemplate({ ...options, name, queue, payload: [], collect: false }, defaults);
+  return made.ok ? made.template : undefined;
+}
