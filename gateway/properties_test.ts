@@ -223,6 +223,7 @@ Deno.test("what is shown of a schedule's request makes the same spec again (gate
   await fc.assert(
     fc.property(scheduleRequests, ({ rule, fields, job }) => {
       const sent = { ...rule, ...fields, job: { name: "mail", ...job } };
+      if ("every" in rule && fields.daily === undefined && fields.reading !== 1) delete sent.dst;
       const first = readSchedule(JSON.parse(JSON.stringify(sent)));
       assert.ok(first.ok, JSON.stringify(!first.ok && first.errors));
       const record = new FakeScheduleService(new VirtualClock(0)).put("nightly", first.spec);

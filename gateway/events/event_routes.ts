@@ -27,6 +27,7 @@ import type { Problem } from "../http/problem.ts";
 import { missing } from "../http/refusals.ts";
 import { INVALID_EVENT_ID, LAST_EVENT_ID } from "../http/request_headers.ts";
 import { type Route, route } from "../http/route.ts";
+import { otherFilterProblem } from "../jobs/job_filter.ts";
 import { jobStateName, simpleName } from "../schemas/fields.ts";
 import type { StreamedEvent } from "../../services/jobs/service.ts";
 import { eventView, outcomeView } from "../jobs/job_view.ts";
@@ -51,7 +52,7 @@ const OTHER_BOOT =
   "the node has restarted, or the event id is from another node, so events may be missing; " +
   "those that follow may repeat what you have seen, or be older: tell them apart by jobId and version";
 const GAP = "the events are no longer buffered, or never reached this node";
-/** Other parameters are passed over: browsers and proxies are given some to keep answers apart. */
+/** Parameters that are no filters of jobs are passed over: browsers and proxies are given some to keep answers apart. */
 export const eventsQuery = z.object({
   queue: simpleName.optional(),
   name: simpleName.optional(),
@@ -84,6 +85,9 @@ function followAllRoute(deps: EventsDeps): Route {
     responses: { 200: { description: "Server-sent events", type: EVENT_STREAM_TYPE } },
     handle: ({ query, headers: { "Last-Event-ID": seen }, raw }, caller) => {
       assertQueueAccess(caller.principal, query.queue);
+      const advice = "it has only queue, name and state, so filter the events yourself";
+      const problem = otherFilterProblem(raw.url, Object.keys(eventsQuery.shape), advice);
+      if (problem !== undefined) return problem;
       if (raw.method === "HEAD") return eventResponse(null);
       const places = caller.principal.namespaces === null ? PLAIN_CURSORS : sealed;
       return followAll({ ...deps, places, caller }, query, seen);

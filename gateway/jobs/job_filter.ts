@@ -4,6 +4,7 @@
  */
 import { FAILURE_ID } from "../../actors/job/failure/group.ts";
 import { z } from "../../deps.ts";
+import { invalid, type Problem } from "../http/problem.ts";
 import type { JobFilter } from "../../services/jobs/requests.ts";
 import { ACTION_LIMIT_MAX, LIST_LIMIT_MAX, LOG_LINES_MAX } from "../limits.ts";
 import { TERM_KINDS } from "../../services/jobs/find/waiting_for.ts";
@@ -260,13 +261,13 @@ export const logQuery = z.strictObject({
   limit: wholeText(1, LOG_LINES_MAX).optional(),
 });
 
-/** The query of `GET /job/{id}/steps`. Its route refuses the other filters of lists. */
+/** The query of `GET /job/{id}/steps`. Other parameters are passed over, as they have always been. */
 export const stepsQuery = z.object({
   after: wholeText(0, Number.MAX_SAFE_INTEGER).optional()
     .meta({ description: "Only steps after this number." }),
 });
 
-/** The query of `GET /jobs/counts`. Other parameters are passed over, as they have always been. */
+/** The query of `GET /jobs/counts`. Its route refuses the other filters of lists. */
 export const countsQuery = z.object({
   queue: simpleName.optional(),
   waitingFor: z.string().optional().describe(
@@ -305,4 +306,16 @@ export function jobFilter(fields: FilterFields): JobFilter {
     finishedToMs: fields.finishedTo,
     queued: fields.queued && true as const,
   });
+}
+
+/** The refusal of a query with a filter of lists that its route can't apply; undefined: it has only those of `applied`. */
+export function otherFilterProblem(
+  url: string,
+  applied: readonly string[],
+  advice: string,
+): Problem | undefined {
+  const errors = [...new Set(new URL(url).searchParams.keys())]
+    .filter((name) => Object.hasOwn(filterShape, name) && !applied.includes(name))
+    .map((path) => ({ path, message: `this route can't apply that filter: ${advice}` }));
+  return errors.length === 0 ? undefined : invalid(errors);
 }

@@ -12,7 +12,6 @@ import { controlKindOfQueue } from "../../actors/queue/own_traffic.ts";
 import type { z } from "../../deps.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { assertQueueAccess } from "../../services/access/permissions.ts";
-import { invalid } from "../http/problem.ts";
 import { type Route, route } from "../http/route.ts";
 import { LIST_LIMIT_DEFAULT } from "../limits.ts";
 import {
@@ -20,7 +19,13 @@ import {
   jobPageResponseSchema,
   matchesResponseSchema,
 } from "./job_responses.ts";
-import { countsQuery, filterShape, jobFilter, jobListQuery, matchesQuery } from "./job_filter.ts";
+import {
+  countsQuery,
+  jobFilter,
+  jobListQuery,
+  matchesQuery,
+  otherFilterProblem,
+} from "./job_filter.ts";
 import type { JobService } from "../../services/jobs/service.ts";
 import { listExemption } from "./remote_control.ts";
 import { jobText } from "./job_view.ts";
@@ -80,18 +85,11 @@ function countsRoute(): Route {
     handle: async ({ query: { queue, waitingFor }, raw }, { jobs, principal }) => {
       assertQueueAccess(principal, queue);
       const waits = waitingFor === "any";
-      const errors = otherFilters(raw.url, waits ? ["queue", "waitingFor"] : ["queue"]);
-      return errors.length > 0 ? invalid(errors) : await counts(jobs, { only: queue, waits });
+      const applied = waits ? ["queue", "waitingFor"] : ["queue"];
+      return otherFilterProblem(raw.url, applied, "use GET /jobs/matches, which takes all") ??
+        await counts(jobs, { only: queue, waits });
     },
   });
-}
-
-/** The filters that the counts can't apply. */
-function otherFilters(url: string, applied: readonly string[]) {
-  const message = "these counts can't apply this filter: use GET /jobs/matches, which takes all";
-  return [...new Set(new URL(url).searchParams.keys())]
-    .filter((name) => Object.hasOwn(filterShape, name) && !applied.includes(name))
-    .map((path) => ({ path, message }));
 }
 
 function matchesRoute(clock: Clock): Route {

@@ -361,7 +361,8 @@ export function jobTemplate(own: JobTemplateRequest, defaults: JobDefaults): Tem
     );
   }
   const hasOwnDelivery = own.delivery === "at-least-once" &&
-    (!defaults.mayBeShown || asksForRetries(retry) || declared?.delivery === "at-most-once");
+    (!defaults.mayBeShown || asksForRetries(retry) && !isCopy(own) ||
+      declared?.delivery === "at-most-once");
   const template: JobTemplate = {
     name: request.name,
     payload,

@@ -96,7 +96,7 @@ Deno.test("scheduleSpec() keeps what a handler brings, and the bounds of a polic
     ...SCHEDULE_DEFAULTS.misfire,
     max: 3,
   });
-  assert.deepEqual(spec({ every: 1_000, dst: { gap: "skip" } }).dst, {
+  assert.deepEqual(spec({ cron: "0 2 * * *", dst: { gap: "skip" } }).dst, {
     gap: "skip",
     overlap: "auto",
   });

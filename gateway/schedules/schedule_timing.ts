@@ -208,6 +208,14 @@ export function checkTiming(timing: TimingRequest, context: z.core.$RefinementCt
   ) {
     refuse(["exclude", "move"], "only applies to rules with times of day, not to an interval");
   }
+  const hasDst = Object.values(timing.dst ?? {}).some((value) => (value ?? "auto") !== "auto");
+  // A schedule of the first reading is shown with other defaults, and may be sent back.
+  if (hasDst && timing.every !== undefined && timing.daily === undefined && timing.reading !== 1) {
+    refuse(
+      ["dst"],
+      "doesn't apply to every, which follows real time: remove it, use cron, or add daily",
+    );
+  }
 }
 
 /** The `schedule` of a job request. */

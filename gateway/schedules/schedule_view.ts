@@ -24,6 +24,7 @@ import { type FlowJobPlan, type FlowPlan, jobsOfPlan } from "../../actors/flow/s
 import { namedRun } from "../../actors/schedule/run/run.ts";
 import {
   countsFailures,
+  DST_AUTO,
   type ScheduleRule,
   type ScheduleSpec,
 } from "../../actors/schedule/spec.ts";
@@ -100,7 +101,10 @@ function timingView(spec: ScheduleSpec) {
     ...given({ alertAfterFailures: spec.alertAfterFailures ?? null }),
     overlap: spec.overlap,
     misfire: { policy, ...given({ window: windowMs }), max },
-    dst: spec.dst,
+    // A stored interval can have a policy that does nothing, which a request can't have.
+    dst: spec.reading !== undefined && spec.rule.kind === "every" && spec.daily === undefined
+      ? DST_AUTO
+      : spec.dst,
     exclude: spec.exclude,
   };
 }
@@ -190,14 +194,9 @@ export function warningsOf(spec: Omit<ScheduleSpec, "job">): readonly string[] {
   const { reading, rule, timezone, startAtMs, startLocalMs } = spec;
   const cautions = reading === undefined ? [] : ruleCautions(rule, startAtMs === null);
   const zone = zoneCaution(timezone);
-  const isDstIdle = reading !== undefined && rule.kind === "every" && spec.daily === undefined &&
-    Object.values(spec.dst).some((value) => value !== "auto");
   return [
     ...cautions.map((caution) => `${rule.kind}: ${caution}`),
     ...(zone === null ? [] : [`timezone: ${zone}`]),
-    ...(isDstIdle
-      ? ["dst: it has no effect on every, which follows real time; use cron, or add daily"]
-      : []),
     ...(startLocalMs === undefined ? [] : [
       `startAt: daylight saving in ${timezone} skips ${localText(startLocalMs)}, so check ` +
       "the first run times",

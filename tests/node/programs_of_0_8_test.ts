@@ -66,18 +66,4 @@ Deno.test("programs of 0.8.0", async (test) => {
     assert.deepEqual(got, [INVOICE]);
     assert.match(warnings.join(), /inherits `collect`.*make it a field/);
   });
-
-  await test.step("counts take an object with other fields, and name the filters that they ignore", async () => {
-    const { warn } = console;
-    console.warn = () => {};
-    using _ = { [Symbol.dispose]: () => void (console.warn = warn) };
-    await client.submit("noop", null, { queue: "counted", delay: "1h" });
-    const others = { tags: ["a", "b"], note: "x".repeat(100_000), page: Object.create(null) };
-    const query = { queue: "counted", ...others };
-    const { total, warnings } = await client.counts(query);
-    assert.deepEqual([total, warnings], [1, undefined]);
-    const filter = { ...query, state: ["failed", "completed"] };
-    assert.match(`${(await client.counts(filter)).warnings}`, /ignore state:/);
-    assert.equal((await client.counts(Object.create(query))).total, 1);
-  });
 });

@@ -57,7 +57,7 @@ Deno.test("ctx refuses what it doesn't have, at the first attempt", async () => 
     const job = await client.submit("main", name);
     await pass("1s");
     const { state, error, attempts } = await job.get();
-    assert.deepEqual([state, attempts.length], ["failed", 1], name);
+    assert.deepEqual([state, attempts?.length], ["failed", 1], name);
     assert.match(`${error?.message}`, new RegExp(`^ctx\\.${name}: `));
   }
   const right = await client.submit("right", null);

@@ -64,13 +64,14 @@ Deno.test("a flow that the filter flowId can't find a job under says so, as does
   }
 });
 
-Deno.test("the counts of jobs refuse the filters that they can't apply", async () => {
+Deno.test("counts and events refuse the filters that they can't apply", async () => {
   const { send } = removalNode();
   const refusalOf = async (query: string) =>
     (await (await send(`http://localhost/jobs/counts?${query}`)).json()).detail;
   assert.match(String(await refusalOf("name=a&tag=b&queue=c")), /name: .*\/jobs\/matches/);
   assert.match(String(await refusalOf("waitingFor=signal")), /waitingFor/);
   assert.equal(await refusalOf("queue=c&waitingFor=any&_=1"), undefined);
+  assert.equal((await send("http://localhost/events?tag=a", { method: "HEAD" })).status, 400);
 });
 
 Deno.test("a job that its flow retries keeps its time, or gets its place in the spread", async () => {

@@ -193,12 +193,11 @@ Deno.test("the later jobs of a scheduled flow don't expire while they wait for t
   assert.equal(runs.length, 2);
 });
 
-Deno.test("a schedule warns of dst only where that has no effect", async () => {
+Deno.test("a schedule refuses dst only where that would have no effect", async () => {
   const { ask } = virtualNode(NOW);
-  const warns = async (timing: object) =>
-    /dst: /.test(`${(await ask("PUT /schedule/a", { ...timing, ...RUNS.job() }))["warnings"]}`);
+  const put = (timing: object) => ask("PUT /schedule/a", { ...timing, ...RUNS.job() });
   const dst = { gap: "skip" };
-  assert.equal(await warns({ every: "1d", dst }), true);
+  await assert.rejects(put({ every: "1d", dst }), /dst: doesn't apply to every/);
   for (
     const timing of [
       { every: "1d" },
@@ -206,7 +205,7 @@ Deno.test("a schedule warns of dst only where that has no effect", async () => {
       { every: "1h", daily: { from: "01:00", to: "04:00" }, dst },
       { cron: NIGHTLY, dst },
     ]
-  ) assert.equal(await warns(timing), false, JSON.stringify(timing));
+  ) await put(timing);
 });
 
 /** A node with the schedule `report`, which can miss some time. */

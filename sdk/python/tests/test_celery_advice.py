@@ -161,3 +161,13 @@ def test_a_retry_for_an_at_most_once_task_is_refused() -> None:
         with pytest.raises(orrery.RefusedError, match="never retried"):
             once.options(retry={"attempts": 3}).delay()
         assert once.options(retry={"attempts": 3}, delivery="at-least-once").delay().result() == 7
+
+
+def test_two_tasks_share_a_key_only_if_they_say_so() -> None:
+    enable, disable = (orrery.task(name=name)(report) for name in ("enable", "disable"))
+    with TestNode():
+        enable.options(debounce={"key": "7", "wait": "1m"}).delay()
+        with pytest.raises(orrery.RefusedError, match="a job of enable has this key"):
+            disable.options(debounce={"key": "7", "wait": "1m"}).delay()
+        last = disable.options(debounce={"key": "7", "wait": "1m", "shared": True}).delay()
+        assert last.get().name == "disable"
