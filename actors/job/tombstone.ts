@@ -12,7 +12,7 @@
  */
 import { type ActorId, actorId } from "../../runtime/ids.ts";
 import { passiveIndexing } from "../../runtime/snapshot.ts";
-import { RECEIPT_KEPT_MIN_MS, RECEIPT_KIND } from "./collect/receipts_driver.ts";
+import { RECEIPT_KEPT_MIN_MS, RECEIPT_KIND } from "./collect/receipt_kind.ts";
 import type { JobState } from "./state.ts";
 import { type CommandContext, type JobStep, withInserts } from "./step.ts";
 

@@ -13,12 +13,11 @@ import { decoded, withFields } from "../../../runtime/unreadable.ts";
 import { RELAYED_KEPT_MIN_MS } from "../submitting/relay.ts";
 import type { OpenSpec } from "./list.ts";
 import { separatingValuesOf } from "./option_table.ts";
+import { RECEIPT_KEPT_MIN_MS, RECEIPT_KIND } from "./receipt_kind.ts";
 import { tallyOfReceipts } from "./receipt_tally.ts";
 
-export const RECEIPT_KIND = "item";
+export { RECEIPT_KEPT_MIN_MS, RECEIPT_KIND };
 
-/** Longer than our clients repeat a call with their default settings, ms. */
-export const RECEIPT_KEPT_MIN_MS = 600_000;
 const LIST_ID = /^(c[\w-]{43})@/;
 /** Of an item's id, in base64url: 96 bits. */
 const ID_CHARS = 16;
