@@ -35,6 +35,8 @@ const INTENDED: Readonly<Record<string, readonly RegExp[]>> = {
     / › pauseUndeclared( › =)?: was "never"/,
   ],
   imports: [
+    / › replacedAtMs: is gone$/,
+    / › JobCounts › type › warnings: is gone$/,
     / › needsVersion: /,
     / › defaults: was "0\.[89]"/,
     / › (submits?Changed: is gone$|effect: was "submitted-changed")/,
@@ -44,6 +46,8 @@ const INTENDED: Readonly<Record<string, readonly RegExp[]>> = {
     /^node.ts › .* › (hasOlderNodes|lacksMaxFailures|isStrictByDefault|keyedWaits): is gone$/,
   ],
   names: [
+    // It told of fields in a query that were ignored.
+    /^headers › warning: is gone$/,
     /^log › (config\.deferred|declaration\.(deadline-ignored|key-not-required)): is gone$/,
     /^log › (job\.key-(blocked|unordered)|job\.signals-unread|worker\.defaults): is gone$/,
   ],

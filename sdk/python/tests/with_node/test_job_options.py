@@ -116,7 +116,9 @@ def test_a_declared_schedule_has_options_of_its_own() -> None:
 @pytest.mark.parametrize("task", [once, by_setting])
 def test_at_most_once_holds_for_a_job_that_is_submitted_by_name(task: Any) -> None:
     assert failure_of(client.submit(task.name))[0] == 1
-    assert failure_of(client.submit(task.name, retry=QUICKLY))[0] == 3
+    with pytest.raises(orrery.RefusedError, match="at-most-once, so it is never retried"):
+        client.submit(task.name, retry=QUICKLY)
+    assert failure_of(client.submit(task.name, retry=QUICKLY, delivery="at-least-once"))[0] == 3
 
 
 @on_both
