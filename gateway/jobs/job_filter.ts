@@ -50,7 +50,7 @@ const where = z.union(
     })
   );
 
-export const filterShape = {
+const filterShape = {
   state: jobStateName.optional(),
   name: simpleName.optional(),
   queue: simpleName.optional(),
