@@ -106,8 +106,7 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     // A field that is added to the API must be added to sql/submit_checks.sql, or refused there by name.
     for (const field of Object.keys(jobRequestSchema.shape).filter((name) => name !== "payload")) {
       const error = await app.run("select orrery.submit_check($1, '{}')", field).catch(String);
-      // Only imports have a use for this one, so no migration gives its refusal other words.
-      assert.equal(/is not an option/.test(String(error)), field === "keyInherited", field);
+      assert.doesNotMatch(String(error), /is not an option/);
     }
   },
 

@@ -44,12 +44,17 @@ const INTENDED: Readonly<Record<string, readonly RegExp[]>> = {
     /^node.ts › .* › config › (guessesProgress|inherit): is gone$/,
     /^node.ts › .* › dropLateResults: is gone$/,
     /^node.ts › .* › (hasOlderNodes|lacksMaxFailures|isStrictByDefault|keyedWaits): is gone$/,
+    // Those that only fed warnings.
+    /^node.ts › .* › (laterTags?|mixed|placeWarning|listWarnings): is gone$/,
   ],
   names: [
     // It told of fields in a query that were ignored.
     /^headers › warning: is gone$/,
     /^log › (config\.deferred|declaration\.(deadline-ignored|key-not-required)): is gone$/,
     /^log › (job\.key-(blocked|unordered)|job\.signals-unread|worker\.defaults): is gone$/,
+    /^log › (declaration\.mixed-collect|(flow|schedule)\.late|queue\.weight-limited): is gone$/,
+    /^log › job\.(completed-late|deadline-exceeded|items-expired|key-freed|overtaken): is gone$/,
+    /^log › job\.place-(among-keys|lapsed|lost): is gone$/,
   ],
   go: [/^RetryOptions › SubmitChanged: is gone$/],
   python: [

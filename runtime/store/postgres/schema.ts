@@ -61,6 +61,7 @@ export const MIGRATIONS: readonly Migration[] = [
   { parts: [TAKEN_ROWS], isRequired: false },
   { parts: [], isRequired: false },
   { parts: [], isRequired: false },
+  { parts: [], isRequired: false },
 ];
 /** What `store_format` would say in a store of 0.3.0, which lacks it. */
 const FIRST_FORMAT = [2, 2];

@@ -110,7 +110,7 @@ begin
     for part in select * from jsonb_each(value) loop
       perform submit_check(path || '.' || part.key, part.value);
     end loop;
-  elsif path in ('debounce', 'throttle', 'schedule', 'keepPlace', 'signal') then
+  elsif path in ('debounce', 'throttle', 'schedule', 'keepPlace', 'keyInherited', 'signal') then
     perform submit_refuse(path, 'is only supported by POST /job');
   elsif path not in ('expires', 'retry.factor', 'retry.jitter', 'retry.on', 'retry.notOn') then
     perform submit_refuse(path, 'is not an option');
