@@ -73,12 +73,7 @@ export class SubmissionParser {
   }
 
   /** A validated request for one job; `sent`: as it came. */
-  submission(request: JobRequest, sent: unknown, context: SubmissionContext): Submission | Problem {
-    const made = this.#submission(request, sent, context);
-    return context.ageS && !(made instanceof Problem) ? { ...made, isRepetition: true } : made;
-  }
-
-  #submission(
+  submission(
     request: JobRequest,
     sent: unknown,
     { idempotencyKey, traceId, caller, ageS, token, isInBatch = false }: SubmissionContext,
