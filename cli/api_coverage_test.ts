@@ -48,10 +48,6 @@ const LEFT_OUT: Readonly<Record<string, readonly string[]>> = {
     ],
     ...["GET /limits", "POST /schedule job metadata", "POST /schedule job traceContext"],
   ],
-  "refused, but in the schema that they share with cancelling": [
-    "POST /jobs/dismiss cancelDependents",
-    "POST /jobs/restore cancelDependents",
-  ],
   "refused, but in the schema that schedules share with jobs": ["key", "wait", "size"]
     .map((field) => `POST /schedule job collect ${field}`),
   "commands read files themselves": ["POST /files/jobs", "POST /files/calendar"],

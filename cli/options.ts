@@ -200,7 +200,6 @@ export const OPTIONS = {
     "build ids from PREFIX and the line number, so a rerun creates no duplicates",
   ),
   "descendants": flag("also delete children, undos and submitted jobs, at any depth"),
-  "cancel-dependents": flag("also cancel the jobs that wait for them in upfront flows"),
   "dry-run": flag("show the changes without making them"),
   "source": text(
     "jobs|crontab|sidekiq|solid-queue|bullmq|pg-boss",

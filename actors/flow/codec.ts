@@ -141,6 +141,7 @@ export function encodeFlow(flow: Omit<FlowState, "graph">): Stored {
     ...(flow.priorities && { priorities: flow.priorities }),
     ...(flow.isMade && { isMade: true }),
     ...(flow.tracks && { tracks: flow.tracks }),
+    ...(flow.orphans?.length && { orphans: flow.orphans }),
     ...(flow.lastLine && { lastLine: flow.lastLine }),
     ...(flow.outcomeBytes && { outcomeBytes: flow.outcomeBytes }),
     ...(flow.erasure && { erasure: flow.erasure }),

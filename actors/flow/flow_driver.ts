@@ -98,9 +98,14 @@ export class FlowDriver {
         return known ? this.options.send(snapshot.id, known) : this.#ask(effect, snapshot);
       }
       case "cancel": {
-        const { jobIds, by } = effect;
+        const { jobIds, by, ifParked } = effect;
         const onBehalfOf = flowAsMaker(snapshot);
-        const message: JobMessage = { kind: "cancel", onBehalfOf, ...(by !== undefined && { by }) };
+        const message: JobMessage = {
+          kind: "cancel",
+          onBehalfOf,
+          ...(by !== undefined && { by }),
+          ...(ifParked && { ifParked }),
+        };
         if (effect.hasLarge) {
           // A flow repeats it for the jobs that are still open. The round under way goes on, so that it reaches all.
           if (!this.#toCancel.has(snapshot.id)) {

@@ -58,6 +58,8 @@ export interface JobReport {
   readonly version: number;
   /** `detail`: its result or error, as JSON text. `keptToMs`: when it is deleted, or 0. Absent: it has not ended. */
   readonly end?: { readonly status: JobEnd; readonly detail: string; readonly keptToMs: number };
+  /** It was cancelled because a job that it depends on was deleted. */
+  readonly isOrphan?: true;
   /** With an end: as in `FlowState`. */
   readonly placeMs?: number;
   readonly priority?: PassedPriority | undefined;
@@ -146,6 +148,7 @@ export type FlowEffect =
     readonly kind: "cancel";
     readonly jobIds: readonly ActorId[];
     readonly by?: string;
+    readonly ifParked?: true;
     readonly hasLarge?: true;
   }
   /** Run this node's job again, with these outcomes of its parents, and reply with `retried`. */

@@ -79,6 +79,8 @@ export interface FlowState {
   readonly isMade?: true;
   /** What the jobs of an upfront flow have reported, by node. */
   readonly tracks?: Readonly<Record<number, StoredTrack>>;
+  /** Its waiting nodes whose jobs are to be cancelled, because a job that they depend on was deleted. */
+  readonly orphans?: readonly number[];
   /** The number of the last line in its journals of results and errors (upfront/outcomes.ts). */
   readonly lastLine?: number;
   /** The size of those lines, for quotas. Lines that 0.7.0 wrote are not counted. */

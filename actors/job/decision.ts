@@ -25,7 +25,7 @@ import { discardChunks } from "./stream/discarding.ts";
 import { passOnKey } from "./submitting/inherited_keys.ts";
 import { warnOfReplayedOrder } from "./submitting/replayed_order.ts";
 import type { JobTerms } from "./terms.ts";
-import { parkOrRelease } from "./upfront.ts";
+import { BY_PURGE, parkOrRelease } from "./upfront.ts";
 import { releaseChildren } from "./waits/held_parent.ts";
 import { decideSuccessor } from "./waits/key_signals.ts";
 import { BY_MAX_FAILURES, BY_PARENT, withRecheck } from "./waits/outbox.ts";
@@ -103,8 +103,8 @@ function recordUser(step: JobStep, { message }: JobChange): JobStep {
   const cancels = message.kind === "cancel" || message.kind === "revoke";
   if (!("by" in message) || message.by === undefined) {
     // Otherwise this would pass for a cancellation by the parent.
-    const { cancelledBy } = step.state;
-    if (!cancels || cancelledBy !== BY_PARENT && cancelledBy !== BY_MAX_FAILURES) return step;
+    const { cancelledBy = "" } = step.state;
+    if (!cancels || ![BY_PARENT, BY_MAX_FAILURES, BY_PURGE].includes(cancelledBy)) return step;
     const { cancelledBy: _earlier, ...state } = step.state;
     return { ...step, state };
   }

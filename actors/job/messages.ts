@@ -255,7 +255,12 @@ type JobOrder =
   /** A user takes a failed job out of the inbox, or puts it back. */
   | Signed & { readonly kind: "dismiss" | "restore" }
   /** A user cancels it; with `ifQueuedBeforeMs`, only if it has been waiting since before then. */
-  | Signed & { readonly kind: "cancel"; readonly ifQueuedBeforeMs?: number }
+  | Signed & {
+    readonly kind: "cancel";
+    readonly ifQueuedBeforeMs?: number;
+    /** Only if it waits for its parents in an upfront flow. */
+    readonly ifParked?: true;
+  }
   /** A user cancels it, unless it has started. */
   | Signed & { readonly kind: "revoke" }
   /**

@@ -128,6 +128,7 @@ export function receive(
     case "handler-known":
       return handlerKnown(job);
     case "cancel":
+      if (message.ifParked && !mustPark(job)) return unchanged(job);
       return message.ifQueuedBeforeMs === undefined
         ? cancel(job, context)
         : cancelQueued(job, context, message.ifQueuedBeforeMs);

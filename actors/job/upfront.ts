@@ -30,6 +30,9 @@ import { resume } from "./waits/waiting.ts";
 /** Flows of one job: they are in its head. */
 const FLOWS_OF_JOB_MAX = 1_000;
 
+/** The `cancelledBy` of a job that was cancelled because a job that it depends on was deleted. */
+export const BY_PURGE = "(purged parent)";
+
 export const RUNS_WITHOUT_PARENTS = "the job runs without waiting for its parents in its flow";
 
 /** `join-flow`: a flow has found its job's id in use. A job past its retention makes way. */

@@ -126,11 +126,8 @@ function questionOf({ command, body }: BulkAction, dryRun: JobActionAnswer): str
   const jobs = many(total, "job");
   if (preview.rerun?.length) return `Rerun ${jobs} from that step?`;
   if (body.resumeFlow && dryRun.flowJobs) return `Retry ${jobs}, and resume their flows?`;
-  const { starts, cancels } = dryRun;
-  const dependents = starts ?? cancels;
-  const also = dependents
-    ? `, and ${starts ? "start" : "cancel"} ${many(dependents.length, "dependent job")}`
-    : "";
+  const { cancels } = dryRun;
+  const also = cancels ? `, and cancel ${many(cancels.length, "dependent job")}` : "";
   const below = dryRun.descendants?.total;
   if (below) return `Permanently delete ${jobs} and ${many(below, "descendant")}${also}?`;
   if (command === "purge" && total > 0) return `Permanently delete ${jobs}${also}?`;
@@ -138,7 +135,7 @@ function questionOf({ command, body }: BulkAction, dryRun: JobActionAnswer): str
   if (parents.length > 0) {
     return `Cancel ${jobs}, which may fail ${many(parents.length, "parent job")}${also}?`;
   }
-  if (dependents) return `Cancel ${jobs}${also}?`;
+  if (cancels) return `Cancel ${jobs}${also}?`;
   const repeated = states.filter(({ state }) => state === "completed" || state === "cancelled")
     .map(({ state, count }) => `${count} ${state}`);
   return repeated.length === 0 ? null : `Run ${jobs} again, including ${repeated.join(" and ")}?`;

@@ -52,7 +52,6 @@ function optionsOf(command: JobCommand): OptionName[] {
     ...["dry-run", "yes", "as-of"] as const,
     ...(command === "retry" || command === "run" ? ["spread"] as const : []),
     ...(command === "purge" ? ["descendants"] as const : []),
-    ...(command === "purge" || command === "cancel" ? ["cancel-dependents"] as const : []),
     ...(command === "retry"
       ? ["accept-change", "resume-flow", ...RERUN, "step-before", "step-after"] as const
       : []),
@@ -67,7 +66,6 @@ function termsOf(values: Values): JobFilter {
     ...given({ dryRun, asOf, spread, acceptChange, descendants: values.descendants }),
     ...rerunOf(values),
     ...given({
-      cancelDependents: values["cancel-dependents"],
       resumeFlow: values["resume-flow"],
       stepBefore: fixedTime(values, "step-before"),
       stepAfter: fixedTime(values, "step-after"),

@@ -196,12 +196,12 @@ export const JOB_COMMANDS: Commands = {
   "purge": {
     takes: "ID",
     summary: "permanently delete a finished job, its log and its steps",
-    options: ["descendants", "cancel-dependents", "dry-run", "yes"],
+    options: ["descendants", "dry-run", "yes"],
     examples: ["purge order-7", "purge order-7 --descendants --dry-run"],
     request: ([id = ""], values) => {
-      const { descendants, "cancel-dependents": cancelDependents, "dry-run": dryRun, yes } = values;
-      if (descendants || cancelDependents || dryRun) {
-        const body = { ids: [id], ...given({ descendants, cancelDependents, dryRun }) };
+      const { descendants, "dry-run": dryRun, yes } = values;
+      if (descendants || dryRun) {
+        const body = { ids: [id], ...given({ descendants, dryRun }) };
         return bulkRequest({ command: "purge", body, yes, expectsAll: true });
       }
       return {

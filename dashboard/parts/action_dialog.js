@@ -28,13 +28,6 @@ export function descendantsChoice(box) {
   );
 }
 
-/** @param {HTMLInputElement} box */
-function dependentsChoice(box) {
-  const hint = " Also cancel the jobs that wait for these in their flows, so that none starts.";
-  const text = el("span", {}, el("b", {}, "Cancel dependents"), hint);
-  return el("p", {}, el("label", { class: "choice" }, box, text));
-}
-
 export const RESUME_HINT =
   "Otherwise a flow won't go on, and its later jobs stay skipped. Compensations are not taken back.";
 
@@ -61,7 +54,6 @@ export class ActionDialog {
   /** A change answers the question too, so that the jobs are counted again. */
   #descendants = el("input", { type: "checkbox", onchange: () => this.#answer(true) });
   #resume = el("input", { type: "checkbox", onchange: () => this.#answer(true) });
-  #dependents = el("input", { type: "checkbox", onchange: () => this.#answer(true) });
   #flows = el("div", {});
   #away = button("Close", () => this.dialog.close(), { autofocus: true });
   #go;
@@ -105,7 +97,6 @@ export class ActionDialog {
     return {
       ...(this.descendants && { descendants: true }),
       ...(this.#resume.checked && { resumeFlow: true }),
-      ...(this.#dependents.checked && { cancelDependents: true }),
     };
   }
 
@@ -136,9 +127,6 @@ export class ActionDialog {
     if (foreseen.flowJobs > 0 && !this.#resume.isConnected) {
       show(this.#flows, resumeChoice(this.#resume, foreseen.flowJobs));
     }
-    if (foreseen.hasDependents && !this.#dependents.isConnected) {
-      show(this.#flows, dependentsChoice(this.#dependents));
-    }
     show(this.#details, foreseen.preview(), maySpread && total > 1 && field("Start", this.#spread));
     show(this.#go, `${verb} ${total === 1 ? "it" : "them"}`);
     this.#go.disabled = total === 0;
@@ -151,7 +139,7 @@ export class ActionDialog {
    * @param {ActionReport} foreseen
    */
   progress({ matched, changed, descendants }, foreseen) {
-    this.#descendants.disabled = this.#resume.disabled = this.#dependents.disabled = true;
+    this.#descendants.disabled = this.#resume.disabled = true;
     this.#go.remove();
     show(this.#details);
     this.#away.textContent = "Stop";

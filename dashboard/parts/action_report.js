@@ -32,8 +32,6 @@ export class ActionReport {
   /** @type {Map<string, string[] | null>} for each refusal of a rerun, its jobs if it is permanent */
   #permanent = new Map();
   #children = 0;
-  /** Jobs in upfront flows wait for these, and would be affected. */
-  hasDependents = false;
   /** @type {Record<"starts" | "cancels", Set<string>>} */
   #dependents = { starts: new Set(), cancels: new Set() };
   /** @type {Set<string>} */
@@ -60,9 +58,6 @@ export class ActionReport {
     this.isRerun ||= preview?.rerun !== undefined;
     for (const id of answer.starts ?? []) this.#dependents.starts.add(id);
     for (const id of answer.cancels ?? []) this.#dependents.cancels.add(id);
-    for (const text of [...warnings, ...refusals.map(({ reason }) => reason)]) {
-      this.hasDependents ||= text.includes("--cancel-dependents");
-    }
     for (const text of warnings.map(withNamesOfChoices)) {
       // Where a plain retry names an option of the command line, the page has its own words.
       if (descendants || this.isRerun || !text.includes("(--")) this.#warnings.add(text);
@@ -209,8 +204,7 @@ function increase(sums, key, by) {
  * @param {string} text
  */
 function withNamesOfChoices(text) {
-  return text.replace("cancelDependents (--cancel-dependents)", '"Cancel dependents"')
-    .replace(" (--descendants)", "");
+  return text.replace(" (--descendants)", "");
 }
 
 /** @param {Map<string, number>} sums */

@@ -17,8 +17,6 @@ export interface AuditNotes {
   readonly command?: string;
   /** Nothing was to be changed. */
   readonly dryRun?: true;
-  /** The jobs that wait for them in upfront flows were to be cancelled. */
-  readonly cancelDependents?: true;
   /** How many there were, and how many it was done to. */
   readonly matched?: number;
   readonly done?: number;

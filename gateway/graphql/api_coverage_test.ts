@@ -19,10 +19,6 @@ import { TYPE_DEFS } from "./type_defs.ts";
 
 /** What a field doesn't send although its route declares it, by the reason. */
 const LEFT_OUT: Readonly<Record<string, readonly string[]>> = {
-  "refused, but in the schema that they share with cancelling": [
-    "Mutation.dismissJobs: POST /jobs/dismiss cancelDependents",
-    "Mutation.restoreJobs: POST /jobs/restore cancelDependents",
-  ],
   "createSchedule does that": ["Mutation.submitJob: POST /job schedule"],
   "the resolver applies these to the stream": ["queue", "name", "state"]
     .map((name) => `Subscription.jobEvents: GET /events ${name}`),

@@ -165,9 +165,9 @@ function byId(name: string, schema: z.ZodType): string {
 }
 
 /** The same for a route over many jobs. The filters that all of these share are one argument. */
-function byFilter(name: string, schema: z.ZodType, without: readonly string[] = []): string {
+function byFilter(name: string, schema: z.ZodType): string {
   const shared = Object.keys(selectionSchema.shape);
-  return field(name, schema, { more: "filter: JobFilter", without: [...shared, ...without] });
+  return field(name, schema, { more: "filter: JobFilter", without: shared });
 }
 
 const JOB_FIELDS = `
@@ -284,8 +284,8 @@ const ROOTS = /* GraphQL */ `
     ${byFilter("retryJobs", jobRetryActionSchema)}: BulkAction
     ${byFilter("runJobs", jobRunActionSchema)}: BulkAction
     ${byFilter("purgeJobs", jobPurgeActionSchema)}: BulkAction
-    ${byFilter("dismissJobs", jobActionSchema, ["cancelDependents"])}: BulkAction
-    ${byFilter("restoreJobs", jobActionSchema, ["cancelDependents"])}: BulkAction
+    ${byFilter("dismissJobs", jobActionSchema)}: BulkAction
+    ${byFilter("restoreJobs", jobActionSchema)}: BulkAction
     ${byId("silenceFailure", silenceSchema)}: FailureGroup
     "Creates a schedule. Fails if the id is already in use."
     createSchedule(schedule: ScheduleInput!): Schedule

@@ -69,10 +69,6 @@ function actionRoute(command: Command, clock: Clock): Route {
           scope: "read",
         });
       }
-      if (body.cancelDependents && command !== "cancel" && command !== "purge") {
-        const message = "can be used only to cancel or purge jobs";
-        return invalid([{ path: "cancelDependents", message }]);
-      }
       const { limit = ACTION_LIMIT_MAX, ids, fromStart, acceptChange, descendants, dryRun } = body;
       const { resumeFlow: resumesFlow, stepBefore: beforeMs, stepAfter: afterMs } = body;
       const period = beforeMs === undefined ? undefined : { beforeMs, ...given({ afterMs }) };
@@ -92,7 +88,6 @@ function actionRoute(command: Command, clock: Clock): Route {
         ...(period ? [period] : []),
         ...(resumesFlow ? ["resume flow"] : []),
         ...(descendants ? ["descendants", ids] : []),
-        ...(body.cancelDependents ? ["cancel dependents"] : []),
       ]);
       const cursor = body.cursor && openCursor(body.cursor, terms);
       if (cursor === undefined && body.cursor !== undefined) return BAD_CURSOR;
@@ -103,7 +98,6 @@ function actionRoute(command: Command, clock: Clock): Route {
         },
         ...(wish && { fromStep: wish.step }),
         ...(dryRun && { dryRun }),
-        ...(body.cancelDependents && { cancelDependents: true }),
       });
       const asOf = iso(body.asOf ?? clock.wallMs() + 1);
       // The cursor has the filter without `inBackoff`, as on nodes of 0.10.0, where it must work too.
@@ -115,7 +109,6 @@ function actionRoute(command: Command, clock: Clock): Route {
         ...given({ ids, fromStart, acceptChange, resumesFlow, descendants, dryRun, cursor }),
         ...(wish && { fromStep: { ...wish, ...given({ period }), isOneOfMany: true } }),
         ...given({ asOfMs: body.asOf, spreadMs: body.spread, keepsTime: body.keepTime }),
-        ...given({ cancelsDependents: body.cancelDependents }),
       });
       noteForAudit(raw, { matched: result.matched, done: result.done, ids: first });
       if (result.descendants) noteForAudit(raw, { descendants: result.descendants.total });

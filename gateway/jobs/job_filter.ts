@@ -198,13 +198,8 @@ function checkStepPeriod(
   else if (stepAfter >= stepBefore) refuse("stepAfter", "must be before stepBefore");
 }
 
-const cancelDependents = z.boolean().optional().meta({
-  description: "For a cancellation or purge: also cancel the jobs that wait for these in upfront " +
-    "flows, at any depth, so that none of them starts.",
-});
-
 /** The body of `POST /jobs/cancel|dismiss|restore`. */
-export const jobActionSchema = z.strictObject({ ...actionShape, cancelDependents }).superRefine(
+export const jobActionSchema = z.strictObject(actionShape).superRefine(
   checkAll,
 )
   .meta({ id: "JobAction" });
@@ -237,7 +232,6 @@ export const jobPurgeActionSchema = z.strictObject({
     description: "Cancel and delete the jobs that are scheduled, pending or retrying, instead of " +
       "finished ones. A job stays if it runs, or an attempt of it has ended since `asOf`.",
   }),
-  cancelDependents,
   descendants: z.boolean().optional().meta({
     description: "Also delete their children, their undos and the jobs that they have submitted, " +
       "at any depth. A job stays while a descendant stays. Follow the cursor, also with `ids`.",

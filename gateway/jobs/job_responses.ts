@@ -123,14 +123,14 @@ export const matchesResponseSchema = z.strictObject({
   cursor: cursorResponseSchema,
 }).meta({ id: "JobMatches" });
 
-const starts = z.array(z.string()).optional().meta({
-  description: "The other jobs that start because of this request, or in a dry run, would. " +
+const cancels = z.array(z.string()).optional().meta({
+  description: "The other jobs that are cancelled, because they wait for these in upfront flows. " +
     `At most ${LISTED_IDS_MAX} are listed, and several pages may list the same one.`,
 });
 const undos = z.array(z.strictObject({ name: z.string(), step: z.string(), count: z.int() }));
 
 /** A job that is deleted for good. */
-export const purgedResponseSchema = z.strictObject({ id: jobId, starts, warnings }).meta({
+export const purgedResponseSchema = z.strictObject({ id: jobId, cancels, warnings }).meta({
   id: "PurgedJob",
 });
 
@@ -155,11 +155,10 @@ export const actionResponseSchema = z.strictObject({
   warnings: z.array(z.string()).optional().meta({
     description: "What may be unintended, such as retrying cancelled jobs.",
   }),
-  starts,
-  cancels: z.array(z.string()).optional().meta({
-    description:
-      "With `cancelDependents`: the other jobs that are cancelled, listed like `starts`.",
+  starts: z.array(z.string()).optional().meta({
+    description: "Of a purge of queued jobs: the jobs that get their keys, listed like `cancels`.",
   }),
+  cancels,
   undos: undos.optional().meta({ description: "Of a purge: the undos that it starts." }),
   spared: z.int().optional().meta({ description: "Further jobs, left alone because of `asOf`." }),
   alreadyRerun: z.int().optional().meta({

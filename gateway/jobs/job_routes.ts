@@ -256,9 +256,9 @@ function purgeRoute(): Route {
     summary: "Permanently delete a finished job",
     description:
       "Deletes the job's record, log and steps, and the copies of its data in its flow and in " +
-      "that flow's dependent jobs. Its id and Idempotency-Key can be used again. To delete its " +
-      "descendants too, or to cancel the jobs that depend on it in an upfront flow, use " +
-      "`POST /jobs/purge` with `ids`, and `descendants` or `cancelDependents`.",
+      "that flow's dependent jobs. Its id and Idempotency-Key can be used again. Jobs that still " +
+      "wait for it in an upfront flow are cancelled. To delete its descendants too, use " +
+      "`POST /jobs/purge` with `ids` and `descendants`.",
     params: jobParams,
     responses: {
       200: { description: "Deleted", schema: purgedResponseSchema },
@@ -267,7 +267,7 @@ function purgeRoute(): Route {
     handle: async ({ params: { id } }, { jobs }) => {
       const outcome = await jobs.purge(id);
       if (outcome.kind !== "purged") return unmetProblem(outcome, "job", id);
-      return { id, ...given({ starts: outcome.starts, warnings: outcome.warnings }) };
+      return { id, ...given({ cancels: outcome.cancels, warnings: outcome.warnings }) };
     },
   });
 }

@@ -61,7 +61,6 @@ import { JobReader } from "./job_reader.ts";
 import { purgeWithDescendants } from "./descendants/walk.ts";
 import { isJobId } from "./submit/job_ids.ts";
 import type { PurgeOutcome } from "./purge.ts";
-import { withFreedDependents } from "./removal/freed_dependents.ts";
 import { purgeOne } from "./removal/removal.ts";
 import { withHeldUpWarning } from "./held_up_signals.ts";
 import { refusalOfMove } from "./order_cycle.ts";
@@ -244,11 +243,7 @@ class Jobs implements JobService {
     command: "cancel" | "revoke" | "retry" | "run-now" | "dismiss" | "restore",
     terms: RetryOptions = {},
   ): Promise<CommandOutcome> {
-    if (command !== "retry") {
-      const outcome = await this.#ask(id, { kind: command, ...askedBy(terms) });
-      const cancels = command === "cancel" || command === "revoke";
-      return cancels ? await withFreedDependents(this.#system, outcome) : outcome;
-    }
+    if (command !== "retry") return await this.#ask(id, { kind: command, ...askedBy(terms) });
     const job = isJobId(id)
       ? ownJob(await this.#reader.read(id), terms.onBehalfOf ?? {})
       : undefined;

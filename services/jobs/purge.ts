@@ -30,7 +30,7 @@ import { releasingThrottle } from "./throttle_release.ts";
 /** What became of the purge of one job. */
 export type PurgeOutcome = {
   readonly kind: "purged";
-  readonly starts?: string[];
+  readonly cancels?: string[];
   readonly warnings?: string[];
 } | Unmet;
 

@@ -126,8 +126,6 @@ export interface BulkRequest extends Omit<RetryOptions, "payload" | "atMs" | "if
   readonly command: "cancel" | "retry" | "run" | "purge" | "dismiss" | "restore";
   /** For `purge`: with the jobs that they have created, at any depth. `limit` then doesn't apply, and `cursor` does. */
   readonly descendants?: boolean;
-  /** For `cancel` and `purge`: the jobs that wait for them in upfront flows are cancelled, at any depth. */
-  readonly cancelsDependents?: boolean;
   /** Change nothing, and say what would happen. */
   readonly dryRun?: boolean;
   /** Jobs that were submitted or have ended at or after this time are left alone. */

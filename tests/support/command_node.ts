@@ -13,7 +13,9 @@ import type { Run } from "./workflow_node.ts";
 export function commandNode(
   runs: Record<string, Run | Omit<JobDefinition<never>, "name">>,
   config: Record<string, unknown> = {},
-  parts: Partial<Pick<TestParts, "log" | "store" | "startMs" | "holdsJobs">> = {},
+  { patienceMs = 20_000, ...parts }:
+    & Partial<Pick<TestParts, "log" | "store" | "startMs" | "holdsJobs">>
+    & { readonly patienceMs?: number } = {},
 ) {
   const handlers = Object.entries(runs).map(([name, run]): JobDefinition<never> =>
     typeof run === "function" ? { name, run } : { name, ...run }
@@ -24,7 +26,7 @@ export function commandNode(
     startMs: Date.parse("2027-01-10T12:00:00Z"),
     ...parts,
   });
-  const time = new TimeKeeper(world, { patienceMs: 20_000 });
+  const time = new TimeKeeper(world, { patienceMs });
   const send: typeof fetch = (input, init) => time.fetch(new Request(input, init));
   const client = createClient({ url: "http://localhost", fetch: send });
   return {

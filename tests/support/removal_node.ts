@@ -7,7 +7,7 @@ import { createClient, type JobFilter } from "../../sdk/typescript/client.ts";
 import { type ActionCounts, NO_COUNTS } from "../../sdk/typescript/client/action_counts.ts";
 import { commandNode } from "./command_node.ts";
 
-type Edge = string | { key: string; onFailure: "ignore" };
+type Edge = string | { key: string; onFailure?: "ignore"; early?: boolean };
 
 /** A job of an upfront flow. Its key is its id. */
 export function job(key: string, dependsOn: Edge[] = [], options: object = {}) {

@@ -9,6 +9,9 @@ import { lost, type Shape } from "./shape.ts";
 
 const INTENDED: Readonly<Record<string, readonly RegExp[]>> = {
   routes: [
+    // A purge cancels its dependents, and starts none.
+    / › cancelDependents: is gone$/,
+    /^POST \/job\/\{id\}\/purge › .*starts: is gone$/,
     // Counts refuse the filters that they warned of.
     /^GET \/jobs\/counts › .*warnings: is gone$/,
     // Nothing is refused because of an older node, which was these routes' only conflict.
@@ -17,8 +20,11 @@ const INTENDED: Readonly<Record<string, readonly RegExp[]>> = {
     /^(PUT \/queue\/\{name\}|POST \/queue\/\{name\}\/reset) › 409: is gone$/,
     / › (submitChanged: is gone$|effect: was "submitted-changed")/,
   ],
-  graph: [/^BulkError › needsVersion: is gone$/, / › \(submitChanged\): is gone$/],
-  commands: [/ › \(--submit-changed\): is gone$/],
+  graph: [
+    /^BulkError › needsVersion: is gone$/,
+    / › \((submitChanged|cancelDependents)\): is gone$/,
+  ],
+  commands: [/ › \(--(submit-changed|cancel-dependents)\): is gone$/],
   start: [/^deno task test:(all-releases|released): is gone$/],
   configuration: [
     / › (keepRequireTls|dropRemovedRetry|freshIdempotencyKeys|strictSignalKeys): is gone$/,
@@ -35,6 +41,7 @@ const INTENDED: Readonly<Record<string, readonly RegExp[]>> = {
     / › pauseUndeclared( › =)?: was "never"/,
   ],
   imports: [
+    / › cancelDependents: is gone$/,
     / › replacedAtMs: is gone$/,
     / › JobCounts › type › warnings: is gone$/,
     / › needsVersion: /,
@@ -58,6 +65,7 @@ const INTENDED: Readonly<Record<string, readonly RegExp[]>> = {
   ],
   go: [/^RetryOptions › SubmitChanged: is gone$/],
   python: [
+    / › purge › \(cancel_dependents\): is gone$/,
     / › retry › \(submit_changed\): is gone$/,
     /^\w*(Task|Handler) › strict: is gone$/,
     / › \((exit_when_refused|reserve_step_keywords|on_commit)\): is gone$/,

@@ -77,7 +77,7 @@ async function scene() {
     ...Object.fromEntries(
       [
         ...["dryRun", "fromStart", "acceptChange", "resumeFlow", "keepTime"],
-        ...["descendants", "cancelDependents", "queued"],
+        ...["descendants", "queued"],
       ].map((name) => [name, { [name]: true }]),
     ),
     ...Object.fromEntries(
@@ -150,7 +150,6 @@ Deno.test("commands take every field of their routes", async () => {
   for (const command of COMMANDS) {
     for (const [name, own] of termsOf(`POST /jobs/${command}`)) {
       // The route refuses it.
-      if (name === "cancelDependents" && command !== "cancel" && command !== "purge") continue;
       const terms = { ...own, dryRun: true };
       const countsIn = ({ matched, refused, cursor }: JobActionAnswer) => ({
         matched,

@@ -1,6 +1,11 @@
-/** What a purge or a cancellation does to the jobs that wait for its own (removal.R1). */
+/** What a purge or a cancellation does to the jobs that wait for its own (removal.R1, upfront.F5). */
 import assert from "node:assert/strict";
+import { decodeFlow } from "../../actors/flow/codec.ts";
+import { flowActorId } from "../../actors/flow/ids.ts";
+import { receiveUpfront } from "../../actors/flow/upfront/reducer.ts";
+import type { ReducerContext } from "../../runtime/actor/behaviour.ts";
 import { fc } from "../../runtime/testing/fast_check.ts";
+import type { JobFilter } from "../../sdk/typescript/client.ts";
 import { applyToAll } from "../../services/jobs/bulk/bulk.ts";
 import { job, removalNode } from "../support/removal_node.ts";
 
@@ -19,14 +24,13 @@ const drawnJob = fc.record({
   place: fc.nat(9),
 });
 
-Deno.test("in random flows, a command starts no selected job, and names the others that it starts", async () => {
+Deno.test("in random flows, a command starts no job, and names the others that it cancels", async () => {
   const drawn = fc.record({
     nodes: fc.array(drawnJob, { minLength: 4, maxLength: 7 }),
     way: fc.constantFrom("queued", "cancel", "finished", "descendants"),
     limit: fc.constantFrom(1, 2, 500),
-    cancelDependents: fc.boolean(),
   });
-  const property = fc.property(drawn, async ({ nodes, way, limit, cancelDependents }) => {
+  const property = fc.property(drawn, async ({ nodes, way, limit }) => {
     const node = removalNode();
     const isOfWaiting = way === "queued" || way === "cancel";
     const jobs = nodes.map(({ parents, ignores, isSelected, isKept, place }, at) => {
@@ -44,16 +48,14 @@ Deno.test("in random flows, a command starts no selected job, and names the othe
     const before = await node.states();
     const { counts, starts, cancels } = await node.apply(way === "cancel" ? way : "purge", {
       tag: "selected",
-      cancelDependents,
       ...(way === "descendants" ? { descendants: true } : { limit }),
       ...(way === "queued" && { queued: true }),
     });
     const after = await node.states();
     const changed = Object.keys(before).filter((id) => after[id] !== before[id]).sort();
     const isSelected = (id: string) => nodes[Number(id.slice(1))]!.isSelected;
-    assert.deepEqual(changed.filter((id) => after[id] === "pending"), starts);
-    assert.deepEqual(starts.filter((id) => cancelDependents || isOfWaiting && isSelected(id)), []);
-    const removed = changed.filter((id) => !starts.includes(id) && !cancels.includes(id));
+    assert.deepEqual([changed.filter((id) => after[id] === "pending"), starts], [[], []]);
+    const removed = changed.filter((id) => !cancels.includes(id));
     assert.deepEqual([removed.length, removed.every(isSelected)], [counts.done, true]);
     assert.ok(cancels.every((id) => changed.includes(id)));
     if (isOfWaiting) assert.equal(counts.refused, 0);
@@ -77,11 +79,11 @@ for (const failed of ["1h", 0]) {
   }
 }
 
-Deno.test("a selected job doesn't start by way of a dependent in another queue", async () => {
+Deno.test("emptying a queue cancels a dependent in another queue", async () => {
   const { flow, apply, ran } = removalNode();
   await flow("f", [job("a", [], LATER), job("b", ["a"], { queue: "other" }), job("c", ["b"])]);
-  const { counts, starts } = await apply("purge", { ...QUEUED, limit: 1 });
-  assert.deepEqual([counts, starts, ran], [all(2), ["b"], ["b"]]);
+  const { counts, cancels } = await apply("purge", { ...QUEUED, limit: 1 });
+  assert.deepEqual([counts, cancels, ran], [all(2), ["b"], []]);
 });
 
 Deno.test("a bulk cancellation runs no selected job that ignores its parent's failure", async () => {
@@ -132,19 +134,7 @@ for (const limit of [1, 500]) {
   });
 }
 
-for (const [limit, warns] of [[1, true], [500, false]] as const) {
-  Deno.test(`a cancellation in batches of ${limit} warns only if a later batch can get its key`, async () => {
-    const { client, pass, apply } = removalNode(ORDERED);
-    for (let at = 0; at < (warns ? 3 : 120); at++) {
-      await client.submit("work", 1, { concurrencyKey: "k", ...LATER });
-    }
-    await pass("2s");
-    const { warnings } = await apply("cancel", { all: true, limit });
-    assert.equal(/may start before they are cancelled/.test(warnings), warns);
-  });
-}
-
-Deno.test("a purge only warns of a job that stays far back in its ordered key", async () => {
+Deno.test("a job that stays far back in its ordered key gets that key", async () => {
   const { client, apply, ran } = removalNode(ORDERED);
   for (let at = 0; at < 25; at++) {
     await client.submit("broken", 1, { concurrencyKey: "k", ...LATER });
@@ -154,12 +144,13 @@ Deno.test("a purge only warns of a job that stays far back in its ordered key", 
   assert.deepEqual([starts, ran], [[], ["last"]]);
 });
 
-Deno.test("the purge of a queued child names the parent that it wakes", async () => {
+Deno.test("a queued child is not deleted while its parent waits for it", async () => {
   const { client, pass, apply, ran } = removalNode();
   await client.submit("caller", null, { id: "parent", retry: { attempts: 1 } });
   await pass("1s");
-  const { starts } = await apply("purge", { ...QUEUED, name: "work" });
-  assert.deepEqual([starts, ran], [["parent"], ["parent"]]);
+  const { counts, reasons } = await apply("purge", { ...QUEUED, name: "work" });
+  assert.deepEqual([counts, ran], [{ matched: 1, done: 0, refused: 1 }, []]);
+  assert.match(reasons, /its parent job waits for it.*cancel the parent/);
 });
 
 Deno.test("a purge of queued jobs names its undos, and only cancels the jobs of a running flow", async () => {
@@ -171,7 +162,7 @@ Deno.test("a purge of queued jobs names its undos, and only cancels the jobs of 
   const { counts, undos, warnings } = await apply("purge", QUEUED);
   assert.deepEqual(counts, { matched: 3, done: 1, refused: 2 });
   assert.deepEqual([undos, ran], [[{ name: "order", step: "charge", count: 1 }], ["refund"]]);
-  assert.match(warnings, /steps to undo are cancelled, but not deleted/);
+  assert.match(warnings, /steps to undo.* are cancelled, but not deleted/);
   assert.match(warnings, /flows that haven't ended are cancelled, but not deleted/);
   assert.deepEqual([await count({ state: "scheduled" }), await count({ state: "cancelled" })], [
     0,
@@ -205,21 +196,122 @@ Deno.test("a purge of queued jobs keeps the job whose compensation its flow goes
   assert.match(reasons, /cancelled, but not deleted/);
 });
 
-Deno.test("a purge of all finished jobs deletes a failed parent, and names the job that starts", async () => {
-  const { flow, apply, ran } = removalNode();
+const CHAIN_CANCELLED = { ship: "cancelled", mail: "cancelled" };
+
+for (
+  const filter of [{ all: true }, { state: "failed" }, {
+    ids: ["charge"],
+    descendants: true,
+  }] satisfies JobFilter[]
+) {
+  Deno.test(`a purge of ${JSON.stringify(filter)} doesn't ship the order of a failed charge`, async () => {
+    const { flow, apply, ran, states } = removalNode();
+    await flow("f", CHAIN);
+    const { counts, cancels } = await apply("purge", filter);
+    assert.deepEqual([counts, cancels, ran], [all(1), ["mail", "ship"], []]);
+    assert.deepEqual(await states(), CHAIN_CANCELLED);
+  });
+}
+
+Deno.test("the purge of one job cancels its dependents, and says so", async () => {
+  const { flow, client, pass, ran, states } = removalNode();
   await flow("f", CHAIN);
-  const { counts, starts } = await apply("purge", { all: true });
-  assert.deepEqual(counts, { matched: 3, done: 1, refused: 2 });
-  assert.deepEqual([starts, ran], [["ship"], ["ship", "mail"]]);
+  await assert.rejects(client.job("ship").purge({ descendants: true }), /only a finished job/);
+  const said: string[] = [];
+  await client.job("charge").purge({ onWarning: (text) => void said.push(text) });
+  await pass("1m");
+  assert.deepEqual([await states(), ran], [CHAIN_CANCELLED, []]);
+  assert.match(said.join(), /it cancels ship, mail/);
 });
 
-Deno.test("a dependent that still waits in another flow is warned of, and not named", async () => {
-  const { flow, apply, ran } = removalNode();
+for (const end of ["failure", "cancel", "revoke", "amend"]) {
+  Deno.test(`a retention of 0 cancels the dependents in all flows, after a parent's ${end}`, async () => {
+    const { client, send, flow, pass, ran, states } = removalNode();
+    const ignoring = (key: string) => [{ key, onFailure: "ignore" as const }];
+    const retention = { failed: end === "amend" ? "1d" : 0 };
+    await flow("f", [
+      job("charge", [], { ...BROKEN, ...LATER, retention }),
+      job("ship", ["charge"]),
+      job("mail", ignoring("ship")),
+      job("alarm", ignoring("charge")),
+    ]);
+    await flow("g", [job("ship"), job("bill", ignoring("ship"))]);
+    if (end === "cancel") await client.job("charge").cancel();
+    if (end === "revoke") await send("http://localhost/job/charge/revoke", { method: "POST" });
+    if (end === "amend") await client.job("charge").amend({ retention: { failed: 0 } });
+    await pass("2h");
+    assert.deepEqual(ran, ["alarm"]);
+    assert.deepEqual(await states(), { ...CHAIN_CANCELLED, bill: "cancelled", alarm: "completed" });
+    assert.equal((await client.job("mail").get()).cancelledBy, "(purged parent)");
+    assert.notEqual((await client.flows.get("f")).state, "running");
+  });
+}
+
+Deno.test("a retention of 0 stops neither an early start, nor a job that was free to run", async () => {
+  const { client, flow, pass, ran } = removalNode();
+  await client.submit("work", 1, { id: "free", ...LATER });
+  const early = { key: "charge", early: true };
+  await flow("f", [
+    job("charge", [], { ...BROKEN, retention: { failed: 0 } }),
+    job("alarm", [early]),
+    job("free", ["charge"]),
+  ]);
+  await pass("2h");
+  assert.deepEqual(ran, ["alarm", "free"]);
+});
+
+Deno.test("a dependent runs if its dependency is removed, before the purge or before its retry", async () => {
+  for (const isBefore of [true, false]) {
+    const { client, flow, pass, ran } = removalNode();
+    await flow("f", CHAIN.slice(0, 2));
+    const detach = () => client.flows.detach("f", { job: "ship", parent: "charge" });
+    if (isBefore) await detach();
+    await pass("1s");
+    await client.job("charge").purge({ onWarning() {} });
+    if (!isBefore) {
+      await pass("1s");
+      await client.job("ship").retry();
+      await pass("1m");
+      assert.deepEqual([ran, (await client.job("ship").get()).state], [[], "scheduled"]);
+      await detach();
+    }
+    await pass("1s");
+    assert.deepEqual(ran, ["ship"]);
+  }
+});
+
+Deno.test("the purge of a completed parent, or of one whose failure is ignored, cancels nothing", async () => {
+  const { flow, apply, pass, ran } = removalNode();
+  await flow("f", [
+    job("a"),
+    job("b", [], BROKEN),
+    job("c", [], LATER),
+    job("last", ["a", { key: "b", onFailure: "ignore" }, "c"]),
+  ]);
+  const { counts, cancels } = await apply("purge", { ids: ["a", "b"] });
+  await pass("2h");
+  assert.deepEqual([counts, cancels, ran], [all(2), [], ["c", "last"]]);
+});
+
+Deno.test("a stored flow that has stopped waiting for a purged parent goes on", async () => {
+  const { flow, world, nowMs } = removalNode();
+  await flow("f", CHAIN);
+  const stored = decodeFlow((await world.system.read(flowActorId("f")))!);
+  // 0.10.0 stored a purge as the time 0.
+  for (const [keptToMs, effects] of [[0, ["release"]], [1, []]] as const) {
+    const state = { ...stored, tracks: { 0: [9, 0, keptToMs] as const } };
+    const step = receiveUpfront(state, { kind: "wake" }, { nowMs: nowMs() } as ReducerContext);
+    assert.deepEqual(step.effects.map(({ kind }) => kind), effects);
+  }
+});
+
+Deno.test("a dependent that also waits in another flow is cancelled", async () => {
+  const { flow, apply, pass, ran } = removalNode();
   await flow("f", CHAIN);
   await flow("g", [job("pack", [], LATER), job("ship", ["pack"])]);
-  const { starts, warnings } = await apply("purge", { state: "failed" });
-  assert.deepEqual([starts, ran], [[], []]);
-  assert.match(warnings, /no longer wait for them/);
+  const { cancels } = await apply("purge", { state: "failed" });
+  await pass("2h");
+  assert.deepEqual([cancels, ran], [["mail", "ship"], ["pack"]]);
 });
 
 Deno.test("a sleeping job that is to wait for new parents is a dependent, with its undos", async () => {
@@ -228,74 +320,63 @@ Deno.test("a sleeping job that is to wait for new parents is a dependent, with i
   await pass("1s");
   await flow("f", [job("check", [], BROKEN), job("order", ["check"])]);
   await order.amend({ awaitParents: true });
-  const { cancels, undos } = await apply("purge", { all: true, cancelDependents: true });
+  const { cancels, undos } = await apply("purge", { all: true });
   assert.deepEqual([cancels, undos.length, ran], [["order"], 1, ["refund"]]);
 });
 
-Deno.test("an answer lists 1,000 starts, and counts the others", async () => {
+Deno.test("an answer lists 1,000 cancelled dependents, and counts the others", async () => {
   const { flow, client } = removalNode();
   const dependents = Array.from({ length: 1_001 }, (_, at) => job(`j${at}`, ["a"]));
   await flow("f", [job("a", [], BROKEN), ...dependents]);
   const { value } = await client.matching({ ids: ["a"], dryRun: true }).progress("purge").next();
-  assert.equal(value.starts.length, 1_000);
-  assert.match(String(value.warnings), /starts 1001 other jobs/);
+  assert.equal(value.cancels.length, 1_000);
+  assert.match(String(value.warnings), /cancels 1001 other jobs/);
 });
 
 Deno.test("a later batch doesn't purge the dependents that an earlier one has cancelled", async () => {
   const { flow, apply, states } = removalNode();
   await flow("f", [job("a", [], BROKEN), job("b", ["a"]), job("c", ["a"])]);
-  await apply("purge", { all: true, limit: 1, cancelDependents: true });
+  await apply("purge", { all: true, limit: 1 });
   assert.deepEqual(await states(), { b: "cancelled", c: "cancelled" });
 });
 
-Deno.test("the command line names the dependents that a purge starts or cancels", async () => {
-  for (
-    const [option, said, runs] of [
-      ["", /starts? 1 dependent job: ship/, ["ship", "mail"]],
-      [" --cancel-dependents", /ancel(led)? 2 dependent jobs: ship, mail/, []],
-    ] as const
-  ) {
-    const { flow, orrery, pass, ran } = removalNode();
-    await flow("f", CHAIN);
-    assert.match(await orrery(`purge-all --all --dry-run${option}`), said);
-    assert.match(await orrery(`purge charge --dry-run${option}`), said);
-    assert.match(await orrery(`purge charge${option}`), said);
-    await pass("1s");
-    assert.deepEqual(ran, runs);
+Deno.test("the command line names the dependents that a purge cancels", async () => {
+  const { flow, orrery, pass, ran } = removalNode();
+  await flow("f", CHAIN);
+  for (const line of ["purge-all --all --dry-run", "purge charge --dry-run", "purge charge"]) {
+    assert.match(await orrery(line), /ancel(led)? 2 dependent jobs: ship, mail/);
   }
+  await pass("1s");
+  assert.deepEqual(ran, []);
 });
 
-Deno.test("a key neither learns of nor cancels dependents outside of its namespaces", async () => {
-  const { flow, pass, ran, world: { system, clock } } = removalNode();
-  await flow("f", [job("a", [], { ...BROKEN, queue: "shop" }), job("b", ["a"])]);
-  const purge = async (cancelsDependents: boolean) => {
-    const terms = { filter: {}, limit: 9, onBehalfOf: { namespaces: ["shop"] }, cancelsDependents };
-    const answer = applyToAll({ system, clock, act: () => assert.fail() }, {
-      command: "purge",
-      ...terms,
-    });
+Deno.test("a key neither cancels nor starts dependents outside of its namespaces", async () => {
+  const { flow, pass, ran, states, world: { system, clock } } = removalNode();
+  const shop = { queue: "shop" };
+  await flow("f", [
+    ...[job("a", [], { ...BROKEN, ...shop }), job("b", ["a"])],
+    ...[job("c", [], { ...LATER, ...shop }), job("d", ["c"])],
+    ...[job("e", [], { ...LATER, ...shop }), job("f", [{ key: "e", onFailure: "ignore" }])],
+  ]);
+  const commands = [["purge", "a", true], ["cancel", "c", false], ["cancel", "e", true]] as const;
+  for (const [command, id, isRefused] of commands) {
+    const terms = {
+      command,
+      filter: {},
+      ids: [id],
+      limit: 9,
+      onBehalfOf: { namespaces: ["shop"] },
+    };
+    const answer = applyToAll({ system, clock, act: () => assert.fail() }, terms);
     await pass("1s");
-    return await answer;
-  };
-  assert.match((await purge(true)).refusals![0]!.reason, /outside of your key's namespaces/);
-  const { starts, warnings } = await purge(false);
-  assert.deepEqual([starts, ran], [undefined, ["b"]]);
-  assert.match(String(warnings), /starts dependent jobs outside/);
-});
-
-Deno.test("cancelling one job warns if its retention of 0 frees its dependents", async () => {
-  for (const [command, failed] of [["cancel", 0], ["revoke", 0], ["cancel", "1h"]] as const) {
-    const { send, flow, pass, ran } = removalNode();
-    await flow("f", [job("a", [], { ...LATER, retention: { failed } }), job("b", ["a"])]);
-    const [method, path] = command === "cancel" ? ["DELETE", ""] : ["POST", "/revoke"];
-    const { warnings = [] } = await (await send(`http://localhost/job/a${path}`, { method }))
-      .json();
-    await pass("1s");
-    assert.deepEqual(
-      [/retention of 0/.test(warnings.join()), ran],
-      failed ? [false, []] : [true, ["b"]],
-    );
+    const { refusals = [], cancels } = await answer;
+    assert.deepEqual([/outside of your key's/.test(JSON.stringify(refusals)), cancels], [
+      isRefused,
+      undefined,
+    ]);
   }
+  const waiting = { b: "scheduled", d: "scheduled", e: "scheduled", f: "scheduled" };
+  assert.deepEqual([await states(), ran], [{ a: "failed", c: "cancelled", ...waiting }, []]);
 });
 
 Deno.test("a purge of queued jobs deletes those of scheduled flows, and of flows in two queues", async () => {

@@ -88,7 +88,6 @@ Deno.test("a purge that breaks off after any write starts nothing, and its repet
       command: "purge",
       filter: {},
       limit: 1,
-      cancelsDependents: true,
     } as const;
     const charge = selectedJob(id, decodeJob((await system.read(id))!));
     await Promise.all([
@@ -97,7 +96,7 @@ Deno.test("a purge that breaks off after any write starts nothing, and its repet
     ]);
     isCutOff = left < 0;
     assert.deepEqual(node.ran, ["pack"]);
-    await node.apply("purge", { ...terms, cancelDependents: true });
+    await node.apply("purge", terms);
     const [, pack] = await node.client.flows.parents("f", "ship");
     assert.deepEqual(
       [node.ran, await node.states(), await copiesIn(node), pack!.result],

@@ -43,8 +43,6 @@ async function submitUnseen(node: ReturnType<typeof setup>, ...jobs: ReturnType<
 
 const CURES = {
   "retried": ({ client }) => client.job("bad").retry(),
-  "purged": ({ client }) => client.job("bad").purge(),
-  "left without retention": ({ client }) => client.job("bad").amend({ retention: { failed: 0 } }),
   "overridden by hand": ({ client }) => client.job("last").update({ delay: 0 }),
 } satisfies Record<string, (node: ReturnType<typeof setup>) => unknown>;
 

@@ -12,6 +12,7 @@ import type { Draft } from "../../../runtime/snapshot.ts";
 import { withFields } from "../../../runtime/unreadable.ts";
 import type { JobEvent, JobMessages } from "../../job/events.ts";
 import type { FlowMembership, JobState } from "../../job/state.ts";
+import { BY_PURGE } from "../../job/upfront.ts";
 import { largeChars } from "../../job/value_limit.ts";
 import { CHILD_NEWS_MARK } from "../../job/waits/outbox.ts";
 import { draftOfEntry, type Outbox, type OutboxItem } from "../../outbox/outbox.ts";
@@ -90,6 +91,7 @@ export function reportOf(
     jobId,
     version,
     end: { status, detail, keptToMs },
+    ...(state === "cancelled" && job.cancelledBy === BY_PURGE && { isOrphan: true }),
     ...(place && { placeMs: place.atMs, priority: priorityPassedBy(job) }),
   };
 }

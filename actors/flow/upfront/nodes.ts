@@ -29,19 +29,17 @@ export interface Track {
   readonly version: number;
   /** The line with its result or error (outcomes.ts), or {@link NO_LINE}. */
   readonly line: number;
-  /** When the job is deleted, or {@link PURGED_MS}. Undefined: its deletion doesn't matter to the flow. */
+  /** When the job is deleted, or {@link WAIVED_MS}. Undefined: its deletion doesn't matter to the flow. */
   readonly keptToMs?: number | undefined;
 }
 
 export const NO_LINE = 0;
-/** The `keptToMs` of a job that is purged, or has a retention of 0. */
+/** The `keptToMs` in the report of a job that is purged, or has a retention of 0. */
 export const PURGED_MS = 0;
-
-/** What decides whether a dependency on a job is met. */
-export interface ParentState {
-  readonly status: NodeStatus;
-  readonly isPurged: boolean;
-}
+/** What its track has instead: a time that has passed. */
+export const DELETED_MS = 1;
+/** In a track: nothing waits for the job. It was missing when the flow began, or 0.10.0 has stored its purge. */
+export const WAIVED_MS = 0;
 
 /** Undefined: the node's job has not reported yet. */
 export function trackOf({ tracks }: Pick<FlowState, "tracks">, node: number): Track | undefined {
@@ -61,15 +59,18 @@ export function keptToMs(flow: FlowState, node: number): number {
   return trackOf(flow, node)?.keptToMs ?? NEVER_MS;
 }
 
-export function parentStateOf(flow: FlowState, node: number): ParentState {
-  return { status: flow.nodes[node] as NodeStatus, isPurged: keptToMs(flow, node) === PURGED_MS };
+/** Tells whether a dependency with this policy, on a job with this status, lets its job run (upfront.F2). */
+export function isMet(policy: EdgePolicy, status: NodeStatus): boolean {
+  if (status === NODE.completed) return true;
+  return policy === "ignore" && (status === NODE.failed || status === NODE.cancelled);
 }
 
-/** Tells whether a dependency with this policy lets its job run (upfront.F2). */
-export function isMet(policy: EdgePolicy, { status, isPurged }: ParentState): boolean {
-  if (status === NODE.completed) return true;
-  const hasEnded = status === NODE.failed || status === NODE.cancelled;
-  return hasEnded && (policy === "ignore" || isPurged);
+/** Tells whether a dependency still holds its job back, as far as the flow knows. */
+export function holdsBack(
+  flow: FlowState,
+  { parent, policy }: { readonly parent: number; readonly policy: EdgePolicy },
+): boolean {
+  return !isMet(policy, flow.nodes[parent] as NodeStatus) && keptToMs(flow, parent) !== WAIVED_MS;
 }
 
 /** Tells whether the flow keeps the node's result or error. It does so only for the node's dependents. */

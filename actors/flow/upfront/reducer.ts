@@ -6,10 +6,12 @@
  *
  * Invariants:
  *   upfront.F1. No job is released before all exist, so repeating their creation never runs one twice.
- *   upfront.F2. A job is released only when each parent has completed, is purged, or has a failure that is ignored; or
- *     when a parent with an early edge has failed. A retention of 0 counts as a purge; the end of a longer one doesn't.
+ *   upfront.F2. A job is released only when each parent has completed, or has a failure that is ignored; or when a
+ *     parent with an early edge has failed. No deletion releases a job.
  *   upfront.F3. A report counts only if it is newer than the last one of its job.
  *   upfront.F4. The flow is kept while a job may still report, or read its parents' results.
+ *   upfront.F5. When a job is purged, or ends with a retention of 0, the jobs that it still holds back are cancelled,
+ *     and so are all that wait for those. The end of a longer retention changes nothing.
  * Not here: the statuses of its nodes (nodes.ts).
  * @module
  */
@@ -17,6 +19,7 @@ import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
 import { placeAfterEnd, placeInFlow } from "../../job/kept_place.ts";
 import { prioritiesAfterEnd } from "../../job/passed_priority.ts";
 import { decodeBody, encodeBody } from "../../job/stored/body.ts";
+import { BY_PURGE } from "../../job/upfront.ts";
 import { encodeFlowBody } from "../codec.ts";
 import { Graph } from "../graph.ts";
 import type { FlowEffect, FlowMessage, NodeReport, Release } from "../messages.ts";
@@ -26,12 +29,14 @@ import type { FlowStep } from "../transition.ts";
 import { erase, moveOutcomes } from "./erasure.ts";
 import {
   decodeTrack,
+  DELETED_MS,
   encodeTrack,
+  holdsBack,
   isMet,
   keepsOutcome,
   NO_LINE,
   NODE,
-  parentStateOf,
+  PURGED_MS,
 } from "./nodes.ts";
 import { NewOutcomes } from "./outcomes.ts";
 
@@ -99,6 +104,7 @@ function reported(flow: FlowState, reports: readonly NodeReport[], nowMs: number
   const nodes = new Statuses(flow.nodes, graph);
   const tracks = { ...flow.tracks };
   const outcomes = new NewOutcomes(flow, reports.length);
+  const orphans = new Set(flow.orphans);
   let { placeMs, priorities } = flow;
   for (const { node, jobId, version, waits, end, ...report } of reports) {
     const last = tracks[node] && decodeTrack(tracks[node]);
@@ -119,17 +125,24 @@ function reported(flow: FlowState, reports: readonly NodeReport[], nowMs: number
       });
     }
     const keepsFlow = end?.status !== NODE.completed || graph.edgesOf(node).length > 0; // (upfront.F4)
-    tracks[node] = encodeTrack({ version, line, keptToMs: keepsFlow ? end?.keptToMs : undefined });
+    // A job that was missing from the start has no version.
+    const isDeleted = end?.keptToMs === PURGED_MS && version > 0;
+    const keptToMs = isDeleted ? DELETED_MS : end?.keptToMs;
+    tracks[node] = encodeTrack({ version, line, keptToMs: keepsFlow ? keptToMs : undefined });
+    for (const { child, policy } of isDeleted || report.isOrphan ? graph.childrenOf(node) : []) {
+      if (report.isOrphan || !isMet(policy, nodes.at(node))) orphans.add(child); // (upfront.F5)
+    }
   }
   const { totals, carries } = outcomes;
   const step = advance({
     ...flow,
     nodes: nodes.text,
     tracks,
+    ...(orphans.size > 0 && { orphans: [...orphans] }),
     placeMs,
     ...(priorities && { priorities }),
     ...totals,
-  }, { nowMs });
+  }, { nowMs, repeats: flow.isMade && orphans.size > (flow.orphans?.length ?? 0) });
   return carries === undefined ? step : { ...step, carries };
 }
 
@@ -145,7 +158,9 @@ function detached(
   if (edges === undefined || edges.length === child!.edges.length) return undefined;
   const nodes = flow.spec.nodes.map((node) => node === child ? { ...node, edges } : node);
   const spec = { ...flow.spec, nodes };
-  const step = advance({ ...flow, spec, graph: new Graph(nodes) }, { nowMs });
+  const orphans = flow.orphans?.filter((node) => jobIds[node] !== jobId);
+  const graph = new Graph(nodes);
+  const step = advance({ ...flow, spec, graph, ...(orphans && { orphans }) }, { nowMs });
   return { ...step, carries: { body: encodeFlowBody(spec) } };
 }
 
@@ -157,10 +172,17 @@ function advance(
   const nodes = new Statuses(flow.nodes, flow.graph);
   const effects: FlowEffect[] = [];
   const isCancelling = flow.state === "cancelling";
+  const orphans =
+    flow.orphans?.filter((node) => nodes.at(node) === NODE.waiting && !startsEarly(flow, node)) ??
+      [];
   if (!flow.isMade) { // (upfront.F1)
     if (repeats) effects.push({ kind: "make" });
   } else if (!isCancelling) {
-    const jobs = releasesOf(flow, { repeats });
+    if (repeats && orphans.length > 0) {
+      const jobIds = orphans.map((node) => flow.spec.jobIds![node]!);
+      effects.push({ kind: "cancel", jobIds, by: BY_PURGE, ifParked: true });
+    }
+    const jobs = releasesOf(flow, { repeats }).filter(({ node }) => !orphans.includes(node));
     for (const { node } of jobs) nodes.set(node, NODE.releasing);
     if (jobs.length > 0) {
       effects.push({
@@ -173,7 +195,8 @@ function advance(
     const jobIds = flow.spec.jobIds!.filter((_, node) => !isSettled(nodes.at(node)));
     effects.push({ kind: "cancel", jobIds, ...(flow.by !== undefined && { by: flow.by }) });
   }
-  const isAsking = !flow.isMade || nodes.has(NODE.releasing) || isCancelling && !nodes.allSettled;
+  const isAsking = !flow.isMade || nodes.has(NODE.releasing) || orphans.length > 0 ||
+    isCancelling && !nodes.allSettled;
   const state = isAsking || nodes.has(NODE.open)
     ? isCancelling ? "cancelling" : "running"
     : flow.state === "cancelled" && nodes.allSettled
@@ -183,7 +206,14 @@ function advance(
     ? Math.min(nowMs + REPEAT_MS, repeats ? Infinity : flow.wakeAtMs ?? Infinity)
     : null;
   const endedAtMs = hasEnded(state) ? flow.endedAtMs ?? nowMs : null;
-  const next = { ...flow, nodes: nodes.text, state, wakeAtMs, endedAtMs };
+  const next = {
+    ...flow,
+    nodes: nodes.text,
+    state,
+    wakeAtMs,
+    endedAtMs,
+    ...(flow.orphans && { orphans }),
+  };
   return { state: next, reply: { kind: "done" }, effects };
 }
 
@@ -196,14 +226,20 @@ function releasesOf(
   return spec.nodes.flatMap(({ edges }, node) => {
     const isRepeated = repeats && nodes[node] === NODE.releasing;
     if (nodes[node] !== NODE.waiting && !isRepeated) return [];
-    const isFree = edges.every(({ parent, policy }) => isMet(policy, parentStateOf(flow, parent)));
-    const isEarly = edges.some(({ parent, isEarly }) => isEarly && nodes[parent] === NODE.failed);
+    const isFree = !edges.some((edge) => holdsBack(flow, edge));
+    const isEarly = startsEarly(flow, node);
     if (!isFree && !isEarly && !isRepeated) return [];
     const priorities = edges.map(({ parent }) => flow.priorities?.[parent])
       .filter((one) => one !== undefined);
     const passed = priorities.length > 0 && { priorities };
     return { node, jobId: spec.jobIds![node]!, ...(isEarly && { isEarly }), ...passed };
   });
+}
+
+function startsEarly({ graph, nodes }: FlowState, node: number): boolean {
+  return graph.edgesOf(node).some(({ parent, isEarly }) =>
+    isEarly && nodes[parent] === NODE.failed
+  );
 }
 
 function withTaken(flow: FlowState, taken: readonly number[]): FlowState {

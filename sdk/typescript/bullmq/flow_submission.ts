@@ -96,12 +96,12 @@ export function holdsParent({ parent, opts }: Pick<Tree["job"], "parent" | "opts
     keepOf(opts.removeOnFail).count !== 0;
 }
 
-function edgeOf({ parent }: Tree["job"], to: string): Pick<Planned, "edge"> {
+function edgeOf({ parent, opts }: Tree["job"], to: string): Pick<Planned, "edge"> {
   const { fpof, cpof, idof, rdof } = parent!;
+  // A child that is removed when it fails holds nothing back.
+  const ignores = cpof || idof || rdof || keepOf(opts.removeOnFail).count === 0;
   // As in BullMQ, it takes a worker to fail the parent.
-  return {
-    edge: { to, onFailure: cpof || idof || rdof ? "ignore" : "fail", early: !!(fpof || cpof) },
-  };
+  return { edge: { to, onFailure: ignores ? "ignore" : "fail", early: !!(fpof || cpof) } };
 }
 
 async function existing(beside: Link, parent: ParentOptions): Promise<Planned> {

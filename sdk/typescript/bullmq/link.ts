@@ -227,6 +227,32 @@ export class Link {
     }
   }
 
+  /**
+   * In BullMQ, a parent stops waiting for a child that is removed, where a node would cancel it. So this removes the
+   * dependencies on jobs that are about to be deleted.
+   */
+  async releaseParents(jobs: readonly StoredJob[]): Promise<void> {
+    const { flows } = this.patientClient;
+    const open = jobs.filter(({ state }) => state !== "completed");
+    for (const id of new Set(open.flatMap(({ upfront }) => upfront?.flows ?? []))) {
+      const members = new Map(
+        open.filter(({ upfront }) => upfront?.flows.includes(id)).map((job) => [job.id, job]),
+      );
+      const nodes = (await unless(404, flows.get(id)))?.jobs ?? [];
+      const going = new Map(nodes.map(({ key, jobId }) => [key, members.get(jobId ?? "")]));
+      for (const { jobId, state, dependsOn } of nodes) {
+        if (jobId === null || state !== "waiting") continue;
+        for (const { key, onFailure, early } of dependsOn) {
+          const child = going.get(key);
+          // Such a child holds nothing back, and its parent lists it among the ignored or failed ones.
+          const hasCounted = child?.state === "failed" && (onFailure === "ignore" || early);
+          if (child === undefined || hasCounted) continue;
+          await unless([404, 409], flows.detach(id, { job: jobId, parent: child.id }));
+        }
+      }
+    }
+  }
+
   async #removeOnce(job: StoredJob): Promise<boolean> {
     const handle = this.client.job(job.id);
     let now: StoredJob | undefined = job;
@@ -235,7 +261,7 @@ export class Link {
     // A job between two attempts has started, so it can't be revoked.
     if (now?.finishedAt === null) now = await unless([404, 409], handle.cancel());
     if (now?.state === "running") await handle.ended();
-    // In BullMQ, a removed child is meant to free its parent.
+    await this.releaseParents([now ?? job]);
     await unless(404, handle.purge({ onWarning: () => {} }));
     return true;
   }

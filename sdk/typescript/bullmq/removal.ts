@@ -8,6 +8,7 @@
  * @module
  */
 import type { ActionCounts, Job as StoredJob, JobCommand, JobFilter } from "../client.ts";
+import { mapSome } from "./children.ts";
 import { originOf } from "./job_fields.ts";
 import { type Filter, isUnanswered, type Link, TRIES_MAX, unless } from "./link.ts";
 import { isCut, shownIdOf } from "./names.ts";
@@ -20,6 +21,7 @@ export interface Chosen {
   readonly id: string;
   readonly shownId: string;
   readonly isInFlow: boolean;
+  readonly mayHoldParent: boolean;
   readonly createdMs: number;
   /** When it was added, or its latest attempt or it itself ended. */
   readonly changedMs: number;
@@ -56,12 +58,26 @@ export async function choose(
 
 /** Deletes those that still wait, and haven't run since they were chosen. Tells whether that were all. */
 export function removeQueued(link: Link, jobs: readonly Chosen[]): Promise<boolean> {
-  return inBatches(jobs, (batch) => apply(link, "purge", { ...unchanged(batch), queued: true }));
+  return inBatches(jobs, async (batch) => {
+    await releaseParentsOf(
+      link,
+      batch,
+      (now, then) => now.finishedAt === null && isAsChosen(link, now, then),
+    );
+    return await apply(link, "purge", { ...unchanged(batch), queued: true });
+  });
 }
 
 /** The same for finished jobs. */
 export function removeFinished(link: Link, jobs: readonly Chosen[]): Promise<boolean> {
-  return inBatches(jobs, (batch) => apply(link, "purge", unchanged(batch)));
+  return inBatches(jobs, async (batch) => {
+    await releaseParentsOf(
+      link,
+      batch,
+      (now, then) => now.finishedAt !== null && isAsChosen(link, now, then),
+    );
+    return await apply(link, "purge", unchanged(batch));
+  });
 }
 
 /** Deletes them in whatever state; those that run are stopped first. */
@@ -70,7 +86,14 @@ export async function removeAll(link: Link, jobs: readonly Chosen[]): Promise<vo
     ids: batch.map(({ id }) => id),
     to: after(batch.map(({ createdMs }) => createdMs)),
   });
-  await inBatches(jobs, (batch) => apply(link, "cancel", filterOf(batch)));
+  await inBatches(jobs, async (batch) => {
+    await releaseParentsOf(
+      link,
+      batch,
+      (now, then) => Date.parse(now.createdAt) === then.createdMs,
+    );
+    return await apply(link, "cancel", filterOf(batch));
+  });
   const ids = new Set(jobs.map(({ id }) => id));
   for await (const running of link.pages({ state: "running" })) {
     const stopping = running.filter(({ id }) => ids.has(id));
@@ -85,6 +108,26 @@ export async function goneOf(link: Link, jobs: readonly Chosen[]): Promise<Chose
   const left = await choose(link, { filter: { to }, isMeant: () => true, hasRunning: true });
   const createdMs = new Map(left.map((one) => [one.id, one.createdMs]));
   return jobs.filter((one) => createdMs.get(one.id) !== one.createdMs);
+}
+
+/** `goes`: whether the request will delete the job as it is now. */
+async function releaseParentsOf(
+  link: Link,
+  batch: readonly Chosen[],
+  goes: (now: StoredJob, then: Chosen) => boolean,
+): Promise<void> {
+  const children = await mapSome(
+    batch.filter(({ mayHoldParent }) => mayHoldParent),
+    async (then) => {
+      const now = await link.read(then.id);
+      return now && goes(now, then) ? [now] : [];
+    },
+  );
+  await link.releaseParents(children.flat());
+}
+
+function isAsChosen(link: Link, now: StoredJob, then: Chosen): boolean {
+  return now.state !== "running" && chosenOf(link, now).changedMs === then.changedMs;
 }
 
 async function inBatches(
@@ -116,7 +159,7 @@ async function apply(link: Link, command: JobCommand, filter: JobFilter): Promis
   }
 }
 
-/** Doesn't log the node's warnings: in BullMQ, a removed child is meant to free its parent and to leave its result. */
+/** Doesn't log the node's warnings: in BullMQ, a removed child is meant to leave its result. */
 export async function applySilently(
   client: Link["client"],
   command: JobCommand,
@@ -145,6 +188,7 @@ function chosenOf({ queue }: Link, job: StoredJob): Chosen {
     id,
     shownId,
     isInFlow: !!job.upfront,
+    mayHoldParent: !!job.upfront && job.state !== "completed",
     createdMs,
     changedMs: Math.max(createdMs, endedMs),
   };

@@ -6,9 +6,11 @@
  * workers, the jobs are listed.
  * @module
  */
+import { mapSome } from "./children.ts";
+import { holdsParent } from "./flow_submission.ts";
 import { keepOf } from "./job_fields.ts";
 import { isKept, type Link, unless } from "./link.ts";
-import type { FinishedStatus, JobsOptions, KeepJobs, WorkerOptions } from "./options.ts";
+import type { FinishedStatus, KeepJobs, WorkerOptions } from "./options.ts";
 import { applySilently, BATCH_JOBS, choose, removeFinished } from "./removal.ts";
 
 const TRIM_AFTER_MS = 2_000;
@@ -19,15 +21,18 @@ const SURPLUS_MAX = 10_000;
 
 /**
  * The retention for a job whose worker keeps none; undefined: trimming will do. A `jobId` must be free at the job's end,
- * or the next job with it would be dropped.
+ * or the next job with it would be dropped. But a failed child that holds its parent is left to the trimming, which
+ * releases that parent.
  */
 export function retentionBy(
   worker: WorkerOptions,
-  job: JobsOptions,
+  job: Parameters<typeof holdsParent>[0],
 ): { completed?: 0; failed?: 0 } | undefined {
-  if (!job.jobId) return undefined;
-  const [completed, failed] = (["removeOnComplete", "removeOnFail"] as const)
-    .map((option) => job[option] == null && keepOf(worker[option]).count === 0);
+  if (!job.opts.jobId) return undefined;
+  const keepsNone = (option: "removeOnComplete" | "removeOnFail") =>
+    job.opts[option] == null && keepOf(worker[option]).count === 0;
+  const completed = keepsNone("removeOnComplete");
+  const failed = keepsNone("removeOnFail") && !holdsParent(job);
   if (!completed && !failed) return undefined;
   return { ...(completed && { completed: 0 }), ...(failed && { failed: 0 }) };
 }
@@ -36,6 +41,8 @@ export class Trimmer {
   /** When the latest jobs began, in the order of their ends. */
   readonly #startsMs: number[] = [];
   readonly #dropped: { readonly id: string; readonly atMs: number }[] = [];
+  /** Those of the dropped jobs that parents wait for. */
+  readonly #children = new Set<string>();
   #keep: KeepJobs | undefined;
   #timer: ReturnType<typeof setTimeout> | undefined;
   #trimming: Promise<void> = Promise.resolve();
@@ -54,7 +61,8 @@ export class Trimmer {
   }
 
   /** The same for a count of 0, which means only the job itself. It stays for a moment, so that its result can be read. */
-  drop(id: string): void {
+  drop(id: string, { isAwaited }: { readonly isAwaited: boolean }): void {
+    if (isAwaited) this.#children.add(id);
     this.#dropped.push({ id, atMs: Date.now() });
     this.#flushSoon();
   }
@@ -80,7 +88,19 @@ export class Trimmer {
   async #purge(ids: string[]): Promise<void> {
     const { link: { client, queue }, state } = this;
     while (ids.length > 0) {
-      await applySilently(client, "purge", { queue, state, ids: ids.splice(0, BATCH_JOBS) });
+      const batch = ids.splice(0, BATCH_JOBS);
+      const children = await mapSome(
+        batch.filter((id) => this.#children.delete(id)),
+        (id) => unless(403, this.link.read(id)),
+      );
+      await this.link.releaseParents(children.flatMap((job) => job?.state === state ? job : []));
+      await applySilently(client, "purge", { queue, state, ids: batch });
+    }
+  }
+
+  async #releaseParentsUpTo(finishedTo: string): Promise<void> {
+    for await (const jobs of this.link.pages({ state: "failed", finishedTo }, BATCH_JOBS)) {
+      await this.link.releaseParents(jobs);
     }
   }
 
@@ -95,6 +115,7 @@ export class Trimmer {
     const { link, link: { client, queue }, state } = this;
     if (untilMs > 0) {
       const finishedTo = new Date(untilMs + 1).toISOString();
+      if (state === "failed") await unless(403, this.#releaseParentsUpTo(finishedTo));
       await applySilently(client, "purge", { queue, state, finishedTo });
     }
     if (!count) return;

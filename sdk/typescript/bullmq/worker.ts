@@ -381,7 +381,7 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
       }
     }
     if (run.mayHaveOpenChildren) await this.#checkChildren(call);
-    const retention = retentionBy(this.opts, job.opts);
+    const retention = retentionBy(this.opts, job);
     // If the node refuses this, the trimmer deletes the job.
     if (retention) {
       await this.link.client.job(ctx.jobId).amend({ retention })
@@ -503,12 +503,15 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
       const option = state === "completed" ? "removeOnComplete" : "removeOnFail";
       const own = job.opts[option];
       // The node applies a job's own count of 0, and its age unless a parent waits for it.
-      const age = state === "failed" && holdsParent(job) ? keepOf(own).age : undefined;
+      const isAwaited = state === "failed" && holdsParent(job);
+      const age = isAwaited ? keepOf(own).age : undefined;
       const keep = own == null
         ? keepOf(this.opts[option])
         : { count: keepOf(own).count || undefined, age };
       if (keep.count === 0) {
-        if (!call.isDroppedByNode) this.#trimmers[state].drop(ctx.jobId);
+        if (isAwaited || !call.isDroppedByNode) {
+          this.#trimmers[state].drop(ctx.jobId, { isAwaited });
+        }
       } else if ((keep.count ?? keep.age) !== undefined) {
         this.#trimmers[state].ended(job.processedOn!, keep);
       }

@@ -368,7 +368,7 @@ export interface paths {
         readonly put?: never;
         /**
          * Permanently delete a finished job
-         * @description Deletes the job's record, log and steps, and the copies of its data in its flow and in that flow's dependent jobs. Its id and Idempotency-Key can be used again. To delete its descendants too, or to cancel the jobs that depend on it in an upfront flow, use `POST /jobs/purge` with `ids`, and `descendants` or `cancelDependents`.
+         * @description Deletes the job's record, log and steps, and the copies of its data in its flow and in that flow's dependent jobs. Its id and Idempotency-Key can be used again. Jobs that still wait for it in an upfront flow are cancelled. To delete its descendants too, use `POST /jobs/purge` with `ids` and `descendants`.
          */
         readonly post: operations["purgeJob"];
         readonly delete?: never;
@@ -3019,9 +3019,9 @@ export interface components {
             readonly refusals?: readonly components["schemas"]["RefusalGroup"][];
             /** @description What may be unintended, such as retrying cancelled jobs. */
             readonly warnings?: readonly string[];
-            /** @description The other jobs that start because of this request, or in a dry run, would. At most 1000 are listed, and several pages may list the same one. */
+            /** @description Of a purge of queued jobs: the jobs that get their keys, listed like `cancels`. */
             readonly starts?: readonly string[];
-            /** @description With `cancelDependents`: the other jobs that are cancelled, listed like `starts`. */
+            /** @description The other jobs that are cancelled, because they wait for these in upfront flows. At most 1000 are listed, and several pages may list the same one. */
             readonly cancels?: readonly string[];
             /** @description Of a purge: the undos that it starts. */
             readonly undos?: readonly {
@@ -3270,8 +3270,6 @@ export interface components {
             readonly dryRun?: boolean;
             /** @description Leave jobs alone that were submitted or have ended since this time. */
             readonly asOf?: components["schemas"]["Instant"];
-            /** @description For a cancellation or purge: also cancel the jobs that wait for these in upfront flows, at any depth, so that none of them starts. */
-            readonly cancelDependents?: boolean;
         };
         readonly JobPurgeAction: {
             readonly state?: components["schemas"]["JobStateName"];
@@ -3321,8 +3319,6 @@ export interface components {
              * @constant
              */
             readonly queued?: true;
-            /** @description For a cancellation or purge: also cancel the jobs that wait for these in upfront flows, at any depth, so that none of them starts. */
-            readonly cancelDependents?: boolean;
             /** @description Also delete their children, their undos and the jobs that they have submitted, at any depth. A job stays while a descendant stays. Follow the cursor, also with `ids`. */
             readonly descendants?: boolean;
         };
@@ -3392,8 +3388,8 @@ export interface components {
         };
         readonly PurgedJob: {
             readonly id: components["schemas"]["JobId"];
-            /** @description The other jobs that start because of this request, or in a dry run, would. At most 1000 are listed, and several pages may list the same one. */
-            readonly starts?: readonly string[];
+            /** @description The other jobs that are cancelled, because they wait for these in upfront flows. At most 1000 are listed, and several pages may list the same one. */
+            readonly cancels?: readonly string[];
             /** @description Warnings about settings that may not behave as you expect. */
             readonly warnings?: readonly string[];
         };

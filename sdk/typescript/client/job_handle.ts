@@ -350,21 +350,20 @@ export class JobHandle<Payload = unknown, Result = unknown> {
   /**
    * Deletes a finished job for good, with its log and its steps. `descendants`: first its children, its undos and the
    * jobs that it has submitted, at any depth; if one of them has to stay, so does the job, and the call rejects.
-   * `cancelDependents`: the jobs that wait for it in upfront flows are cancelled; otherwise they may start.
+   * Jobs that still wait for it in upfront flows are cancelled.
    * `onWarning` gets the node's warnings, which are logged by default.
    */
   async purge(
-    { descendants, cancelDependents, onWarning = console.warn, signal }: CallOptions & {
+    { descendants, onWarning = console.warn, signal }: CallOptions & {
       readonly descendants?: boolean;
-      readonly cancelDependents?: boolean;
       readonly onWarning?: (text: string) => void;
     } = {},
   ): Promise<void> {
     const request = { method: "POST", path: `${this.#commandPath}/purge`, signal } as const;
-    const { warnings = [], starts } = descendants || cancelDependents
-      ? await purgeWithOptions(this.#requester, this.id, { descendants, cancelDependents, signal })
+    const { warnings = [], cancels } = descendants
+      ? await purgeWithOptions(this.#requester, this.id, { descendants, signal })
       : (await this.#requester.send<PurgedJob>(request)).body;
-    for (const text of starts ? [...warnings, `it starts ${starts.join(", ")}`] : warnings) {
+    for (const text of cancels ? [...warnings, `it cancels ${cancels.join(", ")}`] : warnings) {
       onWarning(`orrery: purge of job ${this.id}: ${text}`);
     }
   }
@@ -465,7 +464,7 @@ checkMethods(JobHandle.prototype, { title: "job" }, {
   }],
   update: [VALUE, SIGNAL],
   amend: [VALUE, SIGNAL],
-  purge: [{ ...SIGNAL, descendants: true, cancelDependents: true, onWarning: true }],
+  purge: [{ ...SIGNAL, descendants: true, onWarning: true }],
 });
 
 /** A bare 404 for a job that there was says neither what became of it nor what to do. */

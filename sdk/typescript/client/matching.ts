@@ -32,7 +32,6 @@ const ONLY_OF_COMMANDS: Readonly<
   keepTime: true,
   spread: true,
   descendants: true,
-  cancelDependents: true,
   stepBefore: true,
   stepAfter: true,
 };
@@ -59,7 +58,7 @@ function* countQueries({ ids, ...filter }: JobFilter): Generator<Record<string, 
 export async function purgeWithOptions(
   requester: Requester,
   id: string,
-  { signal, ...options }: Pick<JobFilter, "descendants" | "cancelDependents"> & {
+  { signal, ...options }: Pick<JobFilter, "descendants"> & {
     readonly signal: AbortSignal | undefined;
   },
 ): Promise<ActionCounts> {

@@ -60,8 +60,8 @@ export type KeyGrant = Input<Omit<api.KeyRequest, "name">>;
 export type KeyChange = Input<api.KeyChange>;
 
 /**
- * Selects jobs for counting or for a command. `fromStart`, `fromStep` and `acceptChange` apply to `retry` only,
- * `descendants` to `purge`, and `cancelDependents` to `purge` and `cancel`.
+ * Selects jobs for counting or for a command. `fromStart`, `fromStep` and `acceptChange` apply to `retry` only, and
+ * `descendants` to `purge`.
  */
 export type JobFilter = Input<
   api.JobAction & api.JobRetryAction & api.JobRunAction & api.JobPurgeAction

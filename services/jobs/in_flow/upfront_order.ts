@@ -11,7 +11,7 @@ import type { FlowMessage, FlowReply, NodeReport } from "../../../actors/flow/me
 import { readFlow } from "../../../actors/flow/rerun_driver.ts";
 import type { FlowState } from "../../../actors/flow/state.ts";
 import { reportOf } from "../../../actors/flow/upfront/news.ts";
-import { isMet, NODE, PURGED_MS } from "../../../actors/flow/upfront/nodes.ts";
+import { isMet, NODE } from "../../../actors/flow/upfront/nodes.ts";
 import { JOB_KIND } from "../../../actors/job/codec.ts";
 import type { AwaitedParents, JobMessage, JobReply } from "../../../actors/job/messages.ts";
 import { ownJob } from "../../../actors/job/ownership.ts";
@@ -114,7 +114,7 @@ async function unmetParentsOf(
     const report = reportOf(job, stored);
     const status = report.end?.status ?? NODE.open;
     if (isEarly && status === NODE.failed) return [];
-    if (isMet(policy, { status, isPurged: report.end?.keptToMs === PURGED_MS })) continue;
+    if (isMet(policy, status)) continue;
     reports.push({ ...report, node: parent, waits: membership.waits });
   }
   return reports;

@@ -6,6 +6,7 @@
  * @module
  */
 import { JOB_KIND } from "../../../actors/job/codec.ts";
+import { BY_PURGE } from "../../../actors/job/upfront.ts";
 import { attachedChildrenOf } from "../../../actors/job/waits/outbox.ts";
 import { isUndoing } from "../../../actors/job/waits/state.ts";
 import { holdsKey } from "../../../actors/job/waits/winding_down.ts";
@@ -21,9 +22,6 @@ import { purgeJobs } from "../purge.ts";
 import type { BulkRequest, Unmet } from "../requests.ts";
 import type { Step } from "./plan.ts";
 import type { KnownJob } from "./surroundings.ts";
-
-/** The `cancelledBy` of a dependent that a purge has cancelled. Its later batches know the job by that. */
-export const BY_PURGE = "(purged parent)";
 
 /** Tells whether the job would wind down if it were cancelled, which it needs its record for. */
 export function wouldWindDown({ job, job: { finishedAtMs, waits } }: KnownJob): boolean {
@@ -74,7 +72,7 @@ export class Execution {
 
   async #cancel({ known: { id, job }, action, needs }: Step): Promise<Unmet | undefined> {
     if (needs.some((step) => this.#mayStillWait(step))) return { kind: "busy" }; // (removal.X1)
-    if (action === "none" || job.finishedAtMs !== null) return undefined;
+    if (job.finishedAtMs !== null) return undefined;
     const { command, filter, asOfMs = Number.MAX_SAFE_INTEGER, onBehalfOf } = this.request;
     const by = command === "purge" && action === "cancel" ? BY_PURGE : this.request.by;
     const outcome = await this.system.ref<JobMessage, JobReply>(JOB_KIND, id).ask({

@@ -2,7 +2,7 @@
  * Passes: how often a bulk request goes through its jobs, and the cursor that remembers it.
  *
  * Intuition: one pass is usually enough, and its cursor is the store's. But a job is put off while a selected job on
- * another page waits for it (plan.ts), and a further pass then comes back for it. A retry does the opposite: it takes a
+ * another page waits for it or its slot (plan.ts), and a further pass then comes back for it. A retry does the opposite: it takes a
  * parent ahead of its page (../in_flow/lineage.ts), and that page must then leave it out.
  *
  * Invariant: removal.P1. The passes end: after a repeated pass that removes nothing comes the last one, which puts
@@ -10,6 +10,7 @@
  * @module
  */
 import { sha256 } from "../../../runtime/builtin_module_driver.ts";
+import { keysOf, type Step } from "./plan.ts";
 
 /** A cursor has room for so many jobs that were taken ahead. Any others count again, as refused or spared. */
 const AHEAD_IN_CURSOR_MAX = 40;
@@ -20,6 +21,11 @@ interface Pass {
   /** The pass before this one has put off a job that waits for its key. */
   readonly hadFollowers?: boolean | undefined;
   hasFollowers?: boolean;
+  /** The same for a job that is in no busy tree, and doesn't run. */
+  readonly hadWaiting?: boolean | undefined;
+  hasWaiting?: boolean;
+  /** A job in a busy tree was put off, in this pass or an earlier one, and those trees have not been taken since. */
+  hasBusyTrees?: boolean | undefined;
   hasPutOff?: boolean;
   hasRemoved?: boolean;
 }
@@ -67,9 +73,27 @@ export class Passes {
     return hasFollowers || !isLastPage && (this.isFirst || hadFollowers);
   }
 
-  notePutOff({ isFollower }: { readonly isFollower: boolean }): void {
+  /** Tells whether other pages may still have selected jobs that would take a free slot, and can't be taken along. */
+  mayHaveWaiting({ isLastPage }: { readonly isLastPage: boolean }): boolean {
+    const { hadWaiting = false, hasWaiting = false } = this.#pass;
+    // The first pass takes no jobs along, because their own pages would count them again.
+    if (this.isFirst) return hasWaiting || !isLastPage || this.hasBusyTrees;
+    return hasWaiting || !isLastPage && hadWaiting;
+  }
+
+  get hasBusyTrees(): boolean {
+    return this.#pass.hasBusyTrees === true;
+  }
+
+  notePutOff({ known: { job }, isInBusyTree = false }: Step): void {
     this.#pass.hasPutOff = true;
-    this.#pass.hasFollowers ||= isFollower;
+    this.#pass.hasFollowers ||= keysOf(job).awaited.length > 0;
+    this.#pass.hasWaiting ||= !isInBusyTree && job.running === null;
+    this.#pass.hasBusyTrees ||= isInBusyTree;
+  }
+
+  noteBusyTreesTaken(): void {
+    this.#pass.hasBusyTrees = false;
   }
 
   noteRemoved(): void {
@@ -80,9 +104,16 @@ export class Passes {
   advance(position: string | null): boolean {
     this.position = position ?? undefined;
     if (position !== null) return true;
-    const { hasPutOff, hasRemoved, hasFollowers: hadFollowers } = this.#pass;
+    const {
+      hasPutOff,
+      hasRemoved,
+      hasFollowers: hadFollowers,
+      hasWaiting: hadWaiting,
+      hasBusyTrees,
+    } = this.#pass;
     if (!hasPutOff) return false;
-    this.#pass = { kind: hasRemoved || this.isFirst ? "repeated" : "last", hadFollowers }; // (removal.P1)
+    const kind = hasRemoved || this.isFirst ? "repeated" : "last"; // (removal.P1)
+    this.#pass = { kind, hadFollowers, hadWaiting, hasBusyTrees };
     return true;
   }
 

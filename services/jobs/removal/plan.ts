@@ -2,52 +2,50 @@
  * Plan: the order in which one page of jobs is cancelled or purged, and which of them must stay. It only reads.
  *
  * Intuition: removing a job lets those start that wait for it: its dependents in upfront flows, the next jobs of its
- * ordered or unique key, and the parent that has called it. So the selected ones among them are removed first.
+ * ordered or unique key, the parent that has called it, and any job that lacks a slot. So those go first: all the
+ * dependents, and the selected ones among the others.
  *
- * Invariant: removal.R1. A job is removed only after the selected jobs that wait for it, also by way of other
- * dependents. If one is on another page, the job is put off. If a dependent or parent refuses, so does the job.
+ * Invariants: removal.R1. A job is removed only after its dependents, at any depth, and after the selected jobs that wait
+ * for it. If one is on another page, the job is put off. If a dependent refuses, so does the job. No job is deleted while
+ * its parent waits for it.
+ * removal.R2. A cancellation that frees a slot comes after those of all selected jobs that wait. Where those are children
+ * whose parents free slots, all these workflows are cancelled together, before any other running job.
  * @module
  */
-import { isMet, NODE, type ParentState } from "../../../actors/flow/upfront/nodes.ts";
 import { isBlockedBy } from "../../../actors/job/blockers.ts";
 import type { JobState } from "../../../actors/job/state.ts";
-import { isChildId } from "../../../actors/job/submitting/child_ids.ts";
+import { attachedChildrenOf } from "../../../actors/job/waits/outbox.ts";
 import { keyIdOf } from "../../../actors/order/turns.ts";
 import type { ActorId } from "../../../runtime/ids.ts";
 import type { BulkRequest, Unmet } from "../requests.ts";
-import {
-  isEnding,
-  type KnownJob,
-  needsParents,
-  presentStateOf,
-  type Surroundings,
-} from "./surroundings.ts";
+import { type KnownJob, needsParents, type Surroundings } from "./surroundings.ts";
 
-const WOULD_START = "that would start a dependent job which also matches, but has to stay: " +
-  "cancel that job first, or use cancelDependents (--cancel-dependents)";
-const WOULD_WAKE = "its parent job also matches, but has to stay, and would get this job's error";
+const WOULD_WAKE = "its parent job waits for it, and would go on with its error: " +
+  "cancel the parent, or cancel this job before you delete it";
 const FOREIGN_DEPENDENT =
   "a job that depends on it is outside of your key's namespaces, and can't be cancelled";
 const STILL_CREATING = "its flow is still creating the jobs that depend on it: try again";
+
+/** The lowest waves of parents that free slots, and of other running jobs (removal.R2). */
+const BUSY_TREE_WAVE = 2 ** 20;
+const RUNNING_WAVE = 2 ** 21;
 
 /** What becomes of one job. */
 export interface Step {
   readonly known: KnownJob;
   /**
    * `remove`: it gets the request's command now; `elsewhere`: it does so on another page; `cancel`: it is cancelled as a
-   * dependent; `none`: it is left alone.
+   * dependent; `none`: it refuses.
    */
   readonly action: "remove" | "elsewhere" | "cancel" | "none";
   /** The steps that must have succeeded before it. */
   readonly needs: Step[];
-  /** Those of them that it leaves alone, and that no longer wait for it afterwards. */
-  readonly freed: KnownJob[];
   /** Steps of one wave are taken together, after those of lower waves. */
   wave: number;
   isPutOff: boolean;
   refusal: Unmet | undefined;
-  /** It frees jobs that its flow has yet to create. */
-  freesUncreated?: true;
+  /** It is a parent that frees a slot, or a descendant of one (removal.R2). */
+  isInBusyTree?: boolean | undefined;
 }
 
 export interface PlanParts {
@@ -58,6 +56,8 @@ export interface PlanParts {
   readonly refusalOf: (known: KnownJob) => Promise<Unmet | undefined>;
   /** Other pages may have selected jobs that wait for their key. */
   readonly mayHaveFollowers: boolean;
+  /** Other pages may have selected jobs that wait for anything. */
+  readonly mayHaveWaiting: boolean;
 }
 
 /** Its methods must be called one at a time. They reject with `Fault`. */
@@ -82,22 +82,18 @@ export class Plan {
     const planned = this.#steps.get(known.id);
     if (planned !== undefined) return planned;
     const own = await this.#actionOf(known);
-    const step: Step = { known, ...own, needs: [], freed: [], wave: 0, isPutOff: false };
+    const step: Step = { known, ...own, needs: [], wave: 0, isPutOff: false };
     this.#steps.set(known.id, step);
     if (step.refusal !== undefined) return step;
     this.#open.add(step);
     if (known.job.upfront !== undefined) await this.#addDependents(step);
     if (isRemoved(step) && known.job.finishedAtMs === null) {
+      await this.#addSlots(step);
       await this.#addParent(step);
       if (step.action === "remove") await this.#addFollowers(step);
     }
     this.#open.delete(step);
     return step;
-  }
-
-  /** What a job will be to its dependents when the whole request is done. */
-  async finalStateOf(known: KnownJob): Promise<ParentState> {
-    return await this.#removes(known) ? this.#removedStateOf(known) : presentStateOf(known);
   }
 
   /** The first of these jobs that the whole request doesn't remove. */
@@ -110,17 +106,12 @@ export class Plan {
     return step !== undefined && isRemoved(step) && step.refusal === undefined;
   }
 
-  #removedStateOf({ job }: KnownJob): ParentState {
-    const isPurged = this.parts.request.command === "purge" || job.spec.retention.failedMs === 0;
-    return { status: NODE.cancelled, isPurged };
-  }
-
   async #actionOf(known: KnownJob): Promise<Pick<Step, "action" | "refusal">> {
-    const { request, refusalOf } = this.parts;
+    const { refusalOf } = this.parts;
     const refusal = known.isSelected ? await refusalOf(known) : undefined;
     if (this.#pageIds.has(known.id)) return { action: "remove", refusal };
     if (known.isSelected && refusal === undefined) return { action: "elsewhere", refusal };
-    if (request.cancelsDependents && needsParents(known.job)) {
+    if (needsParents(known.job)) {
       const foreign = known.isVisible ? undefined : refused(known, FOREIGN_DEPENDENT);
       return { action: "cancel", refusal: foreign };
     }
@@ -128,37 +119,40 @@ export class Plan {
   }
 
   async #addDependents(step: Step): Promise<void> {
-    const { around, request: { command, cancelsDependents, ids, filter } } = this.parts;
-    const { state = "scheduled", queued } = filter;
-    // A purge of finished jobs selects no job that waits, even if its filter matches that job.
-    const leavesWaitingJobs = command === "purge" && !queued && !cancelsDependents;
-    // Beyond a job that is left alone, only selected jobs matter, and these requests select none that waits.
-    if (step.action === "none" && (ids?.length === 1 || state !== "scheduled")) return;
+    const { around, request: { command } } = this.parts;
+    if (step.action === "none") return;
     for (const { dependent, policy } of await around.dependenciesOn(step.known)) {
-      const goesOnWaiting = isRemoved(step) && !isMet(policy, this.#removedStateOf(step.known));
-      if (goesOnWaiting && !cancelsDependents) continue;
-      if (dependent !== undefined && leavesWaitingJobs) step.freed.push(dependent);
-      else if (dependent !== undefined) {
-        const earlier = await this.stepOf(dependent);
-        this.#order(earlier, step);
-        if (earlier.refusal !== undefined) {
-          step.refusal ??= cancelsDependents ? earlier.refusal : refused(step.known, WOULD_START);
-        }
-        if (earlier.action === "none") step.freed.push(dependent);
-      } else if (cancelsDependents) step.refusal ??= refused(step.known, STILL_CREATING);
-      else step.freesUncreated = true;
+      const earlier = dependent && await this.stepOf(dependent);
+      if (earlier !== undefined && earlier.refusal === undefined) this.#order(earlier, step);
+      // Otherwise it goes on waiting, or its flow cancels it once it exists (upfront.F5).
+      else if (policy === "ignore" || earlier !== undefined && command === "purge") {
+        step.refusal ??= earlier?.refusal ?? refused(step.known, STILL_CREATING);
+      }
     }
+  }
+
+  /** (removal.R2) */
+  async #addSlots(step: Step): Promise<void> {
+    const { around, mayHaveWaiting } = this.parts;
+    if (!await around.freesSlot(step.known)) return;
+    step.isInBusyTree = attachedChildrenOf(step.known.job.waits).length > 0;
+    step.wave = Math.max(step.wave, step.isInBusyTree ? BUSY_TREE_WAVE : RUNNING_WAVE);
+    step.isPutOff ||= mayHaveWaiting;
   }
 
   /** A parent shares its child's wave, in which it comes first: it hears of the child's end only a commit later. */
   async #addParent(step: Step): Promise<void> {
-    const { id, job: { spec: { submittedBy } } } = step.known;
-    const parent = submittedBy && isChildId(id) && await this.parts.around.job(submittedBy);
-    if (!parent || !parent.isSelected || isEnding(parent.job)) return;
-    const earlier = await this.stepOf(parent);
-    if (earlier.refusal === undefined) this.#order(earlier, step, { sharesWave: true });
-    else if (this.parts.request.command === "purge") {
+    const { around, request: { command } } = this.parts;
+    const parent = await around.callerOf(step.known);
+    if (parent === undefined) return;
+    const [above] = await around.selectedCallersOf(step.known);
+    const earlier = above && await this.stepOf(above);
+    const goesFirst = earlier !== undefined && earlier.refusal === undefined;
+    if (command === "purge" && (!goesFirst || above !== parent)) {
       step.refusal ??= refused(step.known, WOULD_WAKE);
+    } else if (goesFirst) {
+      this.#order(earlier, step, { sharesWave: true });
+      step.isInBusyTree ||= earlier.isInBusyTree;
     }
   }
 

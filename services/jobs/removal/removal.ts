@@ -7,11 +7,10 @@
 import { keepsOutcome } from "../../../actors/flow/upfront/nodes.ts";
 import { ownJob } from "../../../actors/job/ownership.ts";
 import type { JobState } from "../../../actors/job/state.ts";
-import { attachedChildrenOf } from "../../../actors/job/waits/outbox.ts";
+import { BY_PURGE } from "../../../actors/job/upfront.ts";
 import { reportIfBug } from "../../../runtime/caught_bug.ts";
 import type { Clock } from "../../../runtime/clock.ts";
 import type { ActorId } from "../../../runtime/ids.ts";
-import { FIND_LIMIT_MAX } from "../../../runtime/limits.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { ownRefusalOf } from "../bulk/choice.ts";
 import { Consequences } from "../bulk/consequences.ts";
@@ -20,12 +19,13 @@ import { mapConcurrently } from "../concurrently.ts";
 import { bulkListWarningsOf } from "../list_warnings.ts";
 import { purgeJob, type PurgeOutcome, refusalOfFlow } from "../purge.ts";
 import type { BulkRequest, RequestedBy, Unmet } from "../requests.ts";
+import { findBusyParents } from "./busy_trees.ts";
 import { eraseInFlow } from "./erasure.ts";
-import { BY_PURGE, Execution, wouldWindDown } from "./execution.ts";
+import { Execution, wouldWindDown } from "./execution.ts";
 import { awaitEnds, wouldEnd } from "./flow_ends.ts";
 import type { Receipts } from "../submit/receipts.ts";
 import { Passes } from "./passes.ts";
-import { keysOf, Plan, refused, type Step } from "./plan.ts";
+import { Plan, type PlanParts, refused, type Step } from "./plan.ts";
 import {
   REMOVAL_WARNINGS,
   type RemovalWarning,
@@ -45,11 +45,16 @@ const STILL_AWAITED =
   "a matching job in another batch still waits for it, and would start: repeat the command";
 
 export interface RemovalDeps {
-  readonly system: Pick<ActorSystem, "find" | "read" | "readAll" | "journal" | "ref" | "sweep">;
+  readonly system: Pick<
+    ActorSystem,
+    "find" | "tallies" | "labelCounts" | "read" | "readAll" | "journal" | "ref" | "sweep"
+  >;
   readonly clock: Pick<Clock, "wallMs">;
   /** As in `SubmissionDeps`. */
   readonly receipts?: Pick<Receipts, "purged"> | undefined;
 }
+
+type OtherPages = Pick<PlanParts, "mayHaveFollowers" | "mayHaveWaiting">;
 
 /** What a step will do to others if it succeeds. */
 interface Forecast {
@@ -88,9 +93,6 @@ export class Removal {
   readonly #flowRefusals = new Map<string, Unmet | undefined>();
   /** The ordinary flows that go on after the cancellation of this page's jobs, and so keep them. */
   #keepers = new Set<string>();
-  #jobsSeen = 0;
-  /** It cancels a job that runs, or whose key others wait for. */
-  #makesRoom = false;
 
   constructor(
     private readonly deps: RemovalDeps,
@@ -102,12 +104,13 @@ export class Removal {
 
   /**
    * Tells whether a job of the filter is left out of the counts. A later pass has counted those that are ending. A purge
-   * that cancels dependents can't count them as refused, which would say that they are unchanged.
+   * can't count the dependents that it cancels as refused, which would say that they are unchanged.
    */
   passesOver(id: ActorId, job: JobState): boolean {
-    const { command, filter, cancelsDependents, asOfMs = Infinity } = this.request;
+    const { command, filter, ids, asOfMs = Infinity } = this.request;
     if (!this.passes.isFirst) return isEnding(job);
-    if (!cancelsDependents || command !== "purge" || filter.queued || !job.upfront) return false;
+    if (command !== "purge" || filter.queued || !job.upfront) return false;
+    if (ids?.length === 1 && ids[0] === id) return false;
     // `asOf` is the millisecond after the one in which the purge began.
     return needsParents(job) || this.#log.cancels.has(id) ||
       job.state === "cancelled" && job.cancelledBy === BY_PURGE && job.finishedAtMs! >= asOfMs - 1;
@@ -116,12 +119,12 @@ export class Removal {
   /** Why {@link apply} would refuse this job. Rejects with `Fault`. */
   async refusalOf(known: KnownJob): Promise<Unmet | undefined> {
     const around = new Surroundings(this.deps.system, this.request, [known]);
-    return (await this.#planOf(around, [known], false).stepOf(known)).refusal;
+    return (await this.#planOf(around, [known]).stepOf(known)).refusal;
   }
 
   /**
-   * Returns for each job that counts why it was not removed, if so. A job that is put off is missing there, and children
-   * from other pages may be added. Rejects with `Fault` only before it has changed anything.
+   * Returns for each job that counts why it was not removed, if so. A job that is put off is missing there, and
+   * parents and children from other pages may be added. Rejects with `Fault` only before it has changed anything.
    */
   async apply(
     jobs: readonly KnownJob[],
@@ -129,12 +132,20 @@ export class Removal {
   ): Promise<Map<ActorId, Unmet | undefined>> {
     const { deps: { system }, request, passes } = this;
     const around = new Surroundings(system, request, jobs);
-    const page = request.filter.queued && !request.dryRun ? await withChildren(around, jobs) : jobs;
-    // The plan would read them one after the other.
-    await mapConcurrently(page, (one) => around.dependenciesOn(one), READS_IN_FLIGHT_MAX);
     const mayPutOff = !request.dryRun && !request.ids && !passes.isLast;
-    const watchesKeys = mayPutOff && request.command === "purge";
-    const plan = this.#planOf(around, page, watchesKeys && passes.mayHaveFollowers({ isLastPage }));
+    const { command, filter } = request;
+    const takesWaiting = command === "cancel" ? filter.state !== "running" : filter.queued === true;
+    const others = {
+      mayHaveFollowers: mayPutOff && takesWaiting && passes.mayHaveFollowers({ isLastPage }),
+      mayHaveWaiting: mayPutOff && takesWaiting && passes.mayHaveWaiting({ isLastPage }),
+    };
+    const page = request.dryRun ? jobs : await this.#withRelatives(around, jobs, others);
+    // The plan would read them one after the other.
+    await mapConcurrently(page, async (one) => {
+      await around.dependenciesOn(one);
+      if (!isEnding(one.job)) await Promise.all([around.freesSlot(one), around.callerOf(one)]);
+    }, READS_IN_FLIGHT_MAX);
+    const plan = this.#planOf(around, page, others);
     const outcomes = new Map<ActorId, Unmet | undefined>();
     const going: Step[] = [];
     for (const [at, known] of page.entries()) {
@@ -143,11 +154,9 @@ export class Removal {
       else if (at >= jobs.length) continue; // Its own page will count it.
       else if (step.refusal !== undefined) {
         if (passes.isFirst) outcomes.set(known.id, step.refusal);
-      } else if (mayPutOff) passes.notePutOff({ isFollower: keysOf(known.job).awaited.length > 0 });
+      } else if (mayPutOff) passes.notePutOff(step);
       else outcomes.set(known.id, refused(known, STILL_AWAITED));
     }
-    this.#jobsSeen += jobs.length;
-    if (request.command === "cancel" && !isLastPage) await this.#warnOfLaterPages(going, around);
     const unmet = await this.#take(going, { plan, around });
     for (const step of going) {
       const { known } = step;
@@ -164,28 +173,30 @@ export class Removal {
   sideEffects(otherWarnings: Iterable<string> = []): SideEffects {
     const warnings = [...otherWarnings, ...this.#listWarnings];
     if (this.request.command !== "purge") return this.#log.summary(warnings);
-    const { undos, parents } = this.consequences.preview();
-    for (const { id } of parents) this.#log.starts.add(id);
-    if (parents.length > 0) this.#log.warnings.add("wakesParents");
+    const { undos } = this.consequences.preview();
     return { ...this.#log.summary(warnings), ...(undos.length > 0 && { undos }) };
   }
 
-  /** A cancellation must stop running jobs at once, so it can't put them off as a purge does. */
-  async #warnOfLaterPages(going: readonly Step[], around: Surroundings): Promise<void> {
-    const makesRoom = async ({ known }: Step) =>
-      known.job.state === "running" || await around.hasFollowers(known);
-    this.#makesRoom ||= (await mapConcurrently(going, makesRoom, READS_IN_FLIGHT_MAX)).includes(
-      true,
-    );
-    const { dryRun, limit } = this.request;
-    // The pages of a dry run are shorter than those of the real one.
-    const endsRealPage = !dryRun || this.#jobsSeen >= Math.min(limit, FIND_LIMIT_MAX);
-    if (this.#makesRoom && endsRealPage) this.#log.warnings.add("startsLaterBatch");
+  /** The page, with the selected jobs of other pages that must go together with its own. */
+  async #withRelatives(
+    around: Surroundings,
+    jobs: readonly KnownJob[],
+    { mayHaveWaiting }: OtherPages,
+  ): Promise<readonly KnownJob[]> {
+    const { deps: { system }, request, passes } = this;
+    if (passes.isFirst) return request.filter.queued ? await withChildren(around, jobs) : jobs;
+    if (mayHaveWaiting || !passes.hasBusyTrees) return await withChildren(around, jobs);
+    passes.noteBusyTreesTaken();
+    return await withChildren(around, [...jobs, ...await findBusyParents(system, around, request)]);
   }
 
-  #planOf(around: Surroundings, page: readonly KnownJob[], mayHaveFollowers: boolean): Plan {
+  #planOf(
+    around: Surroundings,
+    page: readonly KnownJob[],
+    others: OtherPages = { mayHaveFollowers: false, mayHaveWaiting: false },
+  ): Plan {
     const refusalOf = (known: KnownJob) => this.#ownRefusalOf(known);
-    return new Plan({ request: this.request, around, page, refusalOf, mayHaveFollowers });
+    return new Plan({ request: this.request, around, page, refusalOf, ...others });
   }
 
   async #ownRefusalOf({ id, job }: KnownJob): Promise<Unmet | undefined> {
@@ -249,12 +260,6 @@ export class Removal {
     going: readonly Step[],
     { plan, around }: { readonly plan: Plan; readonly around: Surroundings },
   ): Promise<Map<Step, Forecast>> {
-    const stateOf = (parent: KnownJob) => plan.finalStateOf(parent);
-    const terms = { stateOf, nowMs: this.deps.clock.wallMs() };
-    const released = new Set<KnownJob>();
-    for (const dependent of new Set(going.flatMap(({ freed }) => freed))) {
-      if (await around.willBeReleased(dependent, terms)) released.add(dependent);
-    }
     const forecasts = new Map<Step, Forecast>();
     const followers = await mapConcurrently(
       this.request.filter.queued ? going : [],
@@ -262,17 +267,13 @@ export class Removal {
       READS_IN_FLIGHT_MAX,
     );
     for (const [at, step] of going.entries()) {
-      const { known, freed, freesUncreated } = step;
-      const starting = freed.filter((one) => released.has(one));
-      const starts = starting.filter(({ isVisible }) => isVisible).map(({ id }) => id);
+      const { known } = step;
+      const starts: ActorId[] = [];
       const warnings = await this.#remainsOf(known, around);
-      if (starts.length > 0) warnings.unshift("starts");
       if (this.request.command === "cancel" && await around.hasSuccessor(known)) {
         warnings.push("flowGoesOn");
       }
-      if (starts.length < starting.length) warnings.push("startsForeign");
-      if (starting.length < freed.length || freesUncreated) warnings.push("startsLater");
-      for (const { jobs } of followers[at] ?? []) {
+      for (const jobs of followers[at] ?? []) {
         const next = await plan.firstToStay(jobs);
         if (next?.isVisible) starts.push(next.id);
       }
@@ -340,14 +341,11 @@ export class Removal {
   }
 }
 
-/** Adds the selected children. Their parents' end cancels them, so a later page wouldn't find them queued. */
+/** Adds the selected children. Their parents' end cancels them, so a later page wouldn't find them unfinished. */
 async function withChildren(around: Surroundings, jobs: readonly KnownJob[]): Promise<KnownJob[]> {
   const all = new Set(jobs);
-  for (const { job } of all) {
-    const ids = attachedChildrenOf(job.waits);
-    for (const child of await mapConcurrently(ids, (id) => around.job(id), READS_IN_FLIGHT_MAX)) {
-      if (child?.isSelected) all.add(child);
-    }
+  for (const one of all) {
+    for (const child of await around.childrenOf(one)) if (child.isSelected) all.add(child);
   }
   return [...all];
 }

@@ -7,21 +7,8 @@ import type { CancelPreview } from "../bulk/consequences.ts";
 /** Ids of one list in an answer. */
 export const LISTED_IDS_MAX = 1_000;
 
-const CANCEL_THEM = "cancelDependents (--cancel-dependents) cancels such jobs instead";
-
 /** They name nothing, so a key that may not read gets them too. */
 export const REMOVAL_WARNINGS = {
-  starts: `this starts jobs that depend on these in an upfront flow; ${CANCEL_THEM}`,
-  startsLater: "jobs that depend on these in an upfront flow no longer wait for them, and start " +
-    `once nothing else holds them back; ${CANCEL_THEM}`,
-  notKept: "this job has a retention of 0, so the jobs that depend on it in an upfront flow no " +
-    "longer wait for it. To cancel them with it, use a bulk cancellation with its id and " +
-    "cancelDependents (cancel-all --ids ID --cancel-dependents)",
-  startsForeign: "this starts dependent jobs outside of your key's namespaces",
-  startsLaterBatch: "this frees slots or keys before it has reached all matching jobs, so some " +
-    "of them may start before they are cancelled. To prevent that, pause the queue first",
-  wakesParents: "parent jobs get the error of their deleted child. Unless they catch it, they " +
-    "fail and run their undos",
   undoing:
     "jobs with steps to undo, or with children that a key waits for, are cancelled, but not " +
     "deleted: purge them when those have ended",
@@ -38,9 +25,9 @@ export type RemovalWarning = keyof typeof REMOVAL_WARNINGS;
 
 /** Each field is absent if it would be empty. */
 export interface SideEffects {
-  /** Other jobs that start because of the request. */
+  /** Other jobs that get the keys of deleted ones. */
   readonly starts?: string[];
-  /** The dependents that it cancels instead. */
+  /** The dependents that it cancels. */
   readonly cancels?: string[];
   /** Of a purge. */
   readonly undos?: CancelPreview["undos"];

@@ -8,19 +8,15 @@ import { readFlow } from "../../../actors/flow/rerun_driver.ts";
 import type { EdgePolicy } from "../../../actors/flow/spec.ts";
 import { type FlowState, isWaiting, type NodeStatus } from "../../../actors/flow/state.ts";
 import { reportOf } from "../../../actors/flow/upfront/news.ts";
-import {
-  isMet,
-  keptToMs,
-  NODE,
-  type ParentState,
-  parentStateOf,
-} from "../../../actors/flow/upfront/nodes.ts";
+import { isMet, NODE } from "../../../actors/flow/upfront/nodes.ts";
 import { isBlockedBy } from "../../../actors/job/blockers.ts";
 import { ownJob } from "../../../actors/job/ownership.ts";
 import type { JobState } from "../../../actors/job/state.ts";
+import { isChildId } from "../../../actors/job/submitting/child_ids.ts";
 import { mustPark } from "../../../actors/job/upfront.ts";
+import { attachedChildrenOf } from "../../../actors/job/waits/outbox.ts";
 import { covers } from "../../../actors/queue/namespaces.ts";
-import type { ActorId } from "../../../runtime/ids.ts";
+import { type ActorId, actorId } from "../../../runtime/ids.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { isChosen } from "../bulk/choice.ts";
 import { PAYLOAD_CHARS_MAX } from "../bulk/dry_run.ts";
@@ -50,12 +46,6 @@ export interface Dependency {
   readonly policy: EdgePolicy;
 }
 
-/** The first jobs that wait for one key, in their order. */
-export interface Followers {
-  readonly jobs: readonly KnownJob[];
-  readonly hasMore: boolean;
-}
-
 export function selectedJob(id: ActorId, whole: JobState): KnownJob {
   const { spec: { parents = "", ...spec }, result, checkpoint } = whole;
   const job = {
@@ -81,12 +71,6 @@ export function isEnding({ finishedAtMs, running }: JobState): boolean {
 /** Tells whether the job waits for its parents, or will after its present attempt or wait. */
 export function needsParents(job: JobState): boolean {
   return mustPark(job) && !isEnding(job);
-}
-
-/** What its flows know of the job, or will in a moment. */
-export function presentStateOf({ id, job }: KnownJob): ParentState {
-  const { end } = reportOf(job, { id, version: 0 });
-  return { status: end?.status ?? NODE.open, isPurged: end?.keptToMs === 0 };
 }
 
 export class Surroundings {
@@ -115,8 +99,9 @@ export class Surroundings {
   async dependenciesOn(parent: KnownJob): Promise<Dependency[]> {
     const found: Dependency[] = [];
     for (const { flowId, flow, node } of await this.placesOf(parent)) {
-      const state = presentStateOf(parent);
-      const edges = flow.graph.childrenOf(node).filter(({ policy }) => !isMet(policy, state));
+      // The flow may know this only in a moment.
+      const status = reportOf(parent.job, { id: parent.id, version: 0 }).end?.status ?? NODE.open;
+      const edges = flow.graph.childrenOf(node).filter(({ policy }) => !isMet(policy, status));
       const dependents = await mapConcurrently(
         edges,
         ({ child }) => this.job(flow.spec.jobIds![child]!),
@@ -143,29 +128,35 @@ export class Surroundings {
       );
   }
 
-  /** Tells whether all its flows will release `dependent` once its parents are as `stateOf` says. */
-  async willBeReleased(
-    dependent: KnownJob,
-    { stateOf, nowMs }: {
-      readonly stateOf: (parent: KnownJob) => Promise<ParentState>;
-      readonly nowMs: number;
-    },
-  ): Promise<boolean> {
-    for (const { flowId, flow, node } of await this.placesOf(dependent)) {
-      if (!waitsIn(flowId, dependent)) continue;
-      if (flow.state === "cancelling") return false;
-      for (const { parent, policy } of flow.graph.edgesOf(node)) {
-        if (isMet(policy, parentStateOf(flow, parent))) continue;
-        if (flow.taken?.includes(parent)) return false;
-        const known = await this.job(flow.spec.jobIds![parent]!);
-        // A parent that is gone before its time was purged, and its flow has yet to hear of it.
-        const isCleared = known?.job.upfront?.flows.some(({ id }) => id === flowId)
-          ? isMet(policy, await stateOf(known))
-          : flow.isMade && keptToMs(flow, parent) > nowMs;
-        if (!isCleared) return false;
-      }
-    }
-    return true;
+  /** The unfinished job that has called this one, and would get the error of its cancellation. */
+  async callerOf({ id, job: { spec: { submittedBy } } }: KnownJob): Promise<KnownJob | undefined> {
+    const parent = submittedBy && isChildId(id) ? await this.job(actorId(submittedBy)) : undefined;
+    if (parent === undefined || isEnding(parent.job)) return undefined;
+    const isLetGo = parent.job.waits?.open.some((one) =>
+      one.child === id && one.detached && one.dormant
+    );
+    return isLetGo ? undefined : parent;
+  }
+
+  /** Its selected callers, and theirs, from the nearest one. */
+  async selectedCallersOf(known: KnownJob): Promise<KnownJob[]> {
+    const caller = await this.callerOf(known);
+    if (caller === undefined) return [];
+    return [...caller.isSelected ? [caller] : [], ...await this.selectedCallersOf(caller)];
+  }
+
+  /** The children that its cancellation takes along. */
+  async childrenOf({ job }: KnownJob): Promise<KnownJob[]> {
+    const ids = attachedChildrenOf(job.waits);
+    const children = await mapConcurrently(ids, (id) => this.job(id), READS_IN_FLIGHT_MAX);
+    return children.filter((one) => one !== undefined);
+  }
+
+  /** Tells whether its cancellation stops an attempt, of its own or of a descendant. */
+  async freesSlot(known: KnownJob): Promise<boolean> {
+    if (known.job.running !== null) return true;
+    for (const child of await this.childrenOf(known)) if (await this.freesSlot(child)) return true;
+    return false;
   }
 
   /** Tells whether another job waits for the unique key or the turn that this one has. */
@@ -176,9 +167,9 @@ export class Surroundings {
     return places.length > 0 || hasMore;
   }
 
-  /** The jobs that wait for each key that this one has. */
-  async followersOf(holder: KnownJob): Promise<Followers[]> {
-    const { places, hasMore } = await readPlacesBehind(this.system, holder.job);
+  /** For each key that this one has, the first jobs that wait for it, in their order. */
+  async followersOf(holder: KnownJob): Promise<KnownJob[][]> {
+    const { places } = await readPlacesBehind(this.system, holder.job);
     const jobs: KnownJob[] = [];
     for (const [id, ticket] of places) {
       const known = await this.job(id);
@@ -187,7 +178,7 @@ export class Surroundings {
     const nextId = await readNextOfUniqueKey(this.system, holder);
     const next = nextId && await this.job(nextId);
     const waits = next && !isEnding(next.job) && isBlockedBy(next.job, "unique-key");
-    return [{ jobs, hasMore }, { jobs: waits ? [next] : [], hasMore: false }];
+    return [jobs, waits ? [next] : []];
   }
 
   async #readJob(id: ActorId): Promise<KnownJob | undefined> {

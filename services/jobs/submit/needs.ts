@@ -20,6 +20,7 @@ export interface SubmissionDeps {
     | "create"
     | "createAll"
     | "find"
+    | "labelCounts"
     | "mayRefuseActors"
     | "read"
     | "readAll"

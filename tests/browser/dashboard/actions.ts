@@ -441,7 +441,7 @@ export const ACTIONS: Readonly<Record<string, Step>> = {
   "a replay warning leads from the list of handlers to its job": followsReplayWarning,
   "a failing worker leads to its jobs, which are grouped while they retry": findsSickWorker,
   "one customer's jobs are cancelled, retried and deleted, after a preview": erasesCustomer,
-  "deleting a job names the dependent that would start, and can cancel it": cancelsDependents,
+  "deleting a job names its dependent, and cancels it": cancelsDependents,
   "queues and handlers show an outage, and counts open their jobs": showsOutage,
   "the first key is made, and used": makesFirstKey,
 };

@@ -54,11 +54,9 @@ export async function cancelsDependents({ page, complaints, url, client }: Visit
   await client.cancel("charge-17");
   await page.goto(`${url}/#/jobs/charge-17`);
   await page.getByRole("button", { name: "Delete…" }).click();
-  await page.getByRole("heading", { name: "This starts 1 dependent job" }).waitFor();
+  await page.getByRole("heading", { name: "This cancels 1 dependent job" }).waitFor();
   await picture(page, "dependents");
   assert.deepEqual(await faults(page, complaints, { name: "dependents" }), []);
-  await page.getByLabel("Cancel dependents").check();
-  await page.getByRole("heading", { name: "This cancels 1 dependent job" }).waitFor();
   await page.getByRole("button", { name: "Delete it" }).click();
   await page.waitForURL(/#\/jobs$/);
   assert.equal((await client.job("ship-17")).state, "cancelled");

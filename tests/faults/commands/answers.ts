@@ -59,12 +59,8 @@ export async function apply(
     for (const { id } of targets) scene.times.delete(id);
   }
   const warnings = [...told.warnings, ...preview?.warnings ?? []].join();
-  // A job is also named if it only gets its key.
-  const isForParent = targets.some(({ payload }) => payload.role === "parent");
-  const isWarned = isForParent && told.starts.has("subject") ||
-    /without waiting for its parents/.test(warnings);
-  const wouldWarn = fault &&
-    (isForParent && preview?.starts.has("subject") || told.isUnknown && mayOverride(command));
+  const isWarned = /without waiting for its parents/.test(warnings);
+  const wouldWarn = fault && told.isUnknown && mayOverride(command);
   if (isDone && command.detaches || isWarned || wouldWarn) scene.hasParent = false;
   const interval = await promises.check(isDone || fault ? may : []);
   if (told.done > 0 && command.delayMs) scene.times.set(targets[0]!.id, askedMs + command.delayMs);
@@ -187,7 +183,7 @@ function checkPreview(
   const hasBegun = interval.starts.some(({ payload }) => payload.role === "subject");
   expect(
     undone.length === preview.undos ||
-      hasBegun && (line.endsWith("cancel") || told.starts.has("subject")),
+      hasBegun && line.endsWith("cancel"),
     "undos",
     `the dry run named ${preview.undos} undos, and ${undone.length} began`,
   );
@@ -222,6 +218,6 @@ function checkPurge(
   for (const job of after.values()) {
     const isReleased = before.get(job.id)?.upfront?.waiting && !job.upfront?.waiting &&
       job.state !== "cancelled";
-    expect(!isReleased || told.starts.has(job.id), "unnamed", `the purge has released ${job.id}`);
+    expect(!isReleased, "unnamed", `the purge has released ${job.id}`);
   }
 }

@@ -108,8 +108,6 @@ const IN_BULK: Record<string, [verb: string, may?: readonly Licence[], terms?: J
   "purge": ["purge", ["delete"]],
   "erase": ["purge", ["delete"], { descendants: true, limit: undefined }],
   "empty": ["purge", DELETE, { queued: true }],
-  "empty with dependents": ["purge", DELETE, { queued: true, cancelDependents: true }],
-  "purge with dependents": ["purge", DELETE, { cancelDependents: true }],
   "dismiss": ["dismiss"],
   "restore": ["restore"],
 };

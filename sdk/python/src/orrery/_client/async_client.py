@@ -361,12 +361,12 @@ class AsyncJobHandle(Generic[R]):
             changes["payload"] = payload_for(self._handler, changes["payload"])
         return await self._client._run(self._calls.update(self._target, changes))
 
-    async def purge(self, *, descendants: bool = False, cancel_dependents: bool = False) -> None:
+    async def purge(self, *, descendants: bool = False) -> None:
         """Deletes a finished job for good. With `descendants`, also the jobs that it has led to.
 
-        Jobs that wait for it in an upfront flow may start, unless `cancel_dependents` cancels them.
+        Jobs that still wait for it in an upfront flow are cancelled.
         """
-        await self._client._run(self._calls.purge(self._target, descendants, cancel_dependents))
+        await self._client._run(self._calls.purge(self._target, descendants))
 
     @property
     def _target(self) -> str:

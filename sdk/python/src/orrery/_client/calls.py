@@ -436,13 +436,12 @@ class Calls:
             logger.warning("Job %s was retried, but %s", job_id, warning)
         return job
 
-    def purge(self, job_id: str, descendants: bool, cancel_dependents: bool = False) -> Call[None]:
+    def purge(self, job_id: str, descendants: bool) -> Call[None]:
         path = job_path(job_id)
-        options = {"descendants": descendants, "cancelDependents": cancel_dependents}
-        if not any(options.values()):
+        if not descendants:
             _log_purge(job_id, (yield from self.request("POST", f"{path}/purge")))
             return
-        body = {"ids": [job_id], **{name: True for name, is_set in options.items() if is_set}}
+        body = {"ids": [job_id], "descendants": True}
         pages: list[Any] = []
         while not pages or pages[-1]["cursor"] is not None:
             place = {name: pages[-1][name] for name in ("cursor", "asOf")} if pages else {}
@@ -744,5 +743,5 @@ class Calls:
 def _log_purge(job_id: str, answer: Any) -> None:
     for warning in answer.get("warnings", ()):
         logger.warning("Purge of job %s: %s", job_id, warning)
-    if "starts" in answer:
-        logger.warning("Purge of job %s: it starts %s", job_id, ", ".join(answer["starts"]))
+    if "cancels" in answer:
+        logger.warning("Purge of job %s: it cancels %s", job_id, ", ".join(answer["cancels"]))

@@ -353,12 +353,12 @@ class JobHandle(Generic[R]):
             changes["payload"] = payload_for(self._handler, changes["payload"])
         return self._client._run(self._calls.update(self._target, changes))
 
-    def purge(self, *, descendants: bool = False, cancel_dependents: bool = False) -> None:
+    def purge(self, *, descendants: bool = False) -> None:
         """Deletes a finished job for good. With `descendants`, also the jobs that it has led to.
 
-        Jobs that wait for it in an upfront flow may start, unless `cancel_dependents` cancels them.
+        Jobs that still wait for it in an upfront flow are cancelled.
         """
-        self._client._run(self._calls.purge(self._target, descendants, cancel_dependents))
+        self._client._run(self._calls.purge(self._target, descendants))
 
     @property
     def _target(self) -> str:
