@@ -37,6 +37,7 @@ const LEFT_OUT: Readonly<Record<string, readonly string[]>> = {
   "for client libraries": [
     ...["POST /job/{id}/amend", "GET /flow/{id}/parents", "DELETE /flow/{id}/parents"],
     "POST /flow/{id}/revoke",
+    "POST /job/{id}/deadlock-check",
     ...["POST /jobs/wait", "POST /job metadata", "POST /job traceContext", "POST /job keepPlace"],
     "POST /job keyInherited",
     ...["ifDelayed", "ifRunning", "ifFailed", "extend"].map((field) => `POST /job unique ${field}`),

@@ -81,7 +81,7 @@ export class Dispatcher implements WakeAdmission {
    * Tells whether `executor`, by default this node, has the handler. A node that hasn't said is tried. For a list, a handler
    * without `collect` counts only if no node's declares it.
    */
-  hasHandler(name: string, executor?: ExecutorPlace, isList = false): boolean {
+  hasHandler(name: string, executor?: Pick<ExecutorPlace, "boot">, isList = false): boolean {
     const handlers = this.#peers?.handlers;
     if (executor !== undefined) {
       return handlers?.has(executor.boot, handlers.neededFor(name, isList)) ?? true;

@@ -243,6 +243,12 @@ export class Slots {
     return tightest;
   }
 
+  /** The limits on how many attempts of the lane run at once: those of its groups, its queue and its key. */
+  limitsOf(lane: string): Pick<LaneLimit, "name" | "concurrency">[] {
+    return this.#namesOf(lane).map((name) => ({ name, concurrency: this.#concurrencyOf(name) }))
+      .filter(({ concurrency }) => concurrency < Infinity);
+  }
+
   /** Reserves slots whatever the limits say, for attempts that are running already. */
   force(lane: string, count = 1): void {
     this.#reserved += count;

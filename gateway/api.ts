@@ -6,6 +6,7 @@ import manifest from "../deno.json" with { type: "json" };
 import { alertRoutes } from "./alerts/alert_routes.ts";
 import { alertSettingsRoutes } from "./alerts/settings_routes.ts";
 import { amendRoute } from "./jobs/amend_route.ts";
+import { deadlockRoute } from "./jobs/deadlock_route.ts";
 import { failureRoutes } from "./jobs/failure_routes.ts";
 import type { Audit } from "./audit/audit.ts";
 import { keyRoutes } from "./keys/key_routes.ts";
@@ -147,6 +148,7 @@ function jobsRoutes(services: GatewayServices, parts: ApiParts): Route[] {
       audit,
     }),
     waitRoute({ clock, streams, audit, unexpected }),
+    deadlockRoute(services.deadlocks),
     ...jobListRoutes(clock),
     ...jobActionRoutes(clock),
     ...jobRoutes(clock, valueBytesMax),

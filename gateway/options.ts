@@ -13,6 +13,7 @@ import { MemoryBudget } from "../runtime/memory/budget.ts";
 import type { AlertService } from "../services/alerts/alert_service.ts";
 import type { ConnectionStatus } from "../services/brokers/status.ts";
 import type { DeclaredRetry } from "../services/declarations/declarations.ts";
+import type { Deadlocks } from "../services/deadlocks/deadlocks_driver.ts";
 import type { FlowService } from "../services/flows/service.ts";
 import type { BacklogService } from "../services/backlogs/backlog_service.ts";
 import type { HistoryService } from "../services/history/history_service.ts";
@@ -99,6 +100,7 @@ export interface GatewayServices extends FeatureServices {
   readonly timedPauses: TimedPauses;
   readonly replays: ReplayService;
   readonly records: RecordService;
+  readonly deadlocks: Pick<Deadlocks, "check">;
   readonly replayWarnings: ReplayWarnings["list"];
   /** Absent: the node has no connections to brokers. */
   readonly connections?: (() => readonly ConnectionStatus[]) | undefined;

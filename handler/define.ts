@@ -416,8 +416,8 @@ export interface CallEachOptions<Key = OpenKey> extends ChildOptions {
   /** How many children exist unfinished at once: 1 to 1,000. Default: 100. */
   readonly concurrency?: number;
   /**
-   * When so many children have failed for good or were cancelled, the items that haven't started are skipped. Those
-   * that have started still finish. 1 to 1,000,000. Default: every item runs.
+   * While so many items have failed or are being retried, no further one starts. When so many have failed for good or
+   * were cancelled, the rest is skipped, and nothing more is retried. 1 to 1,000,000. Default: every item runs.
    */
   readonly maxFailures?: number | undefined;
 }

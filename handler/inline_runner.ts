@@ -19,6 +19,7 @@ import { failureOf } from "./attempt/failure.ts";
 import { encodeResult } from "./attempt/json.ts";
 import { type BigIntChoice, parseValue } from "../runtime/json/values.ts";
 import type { ContextParts } from "./attempt/parts.ts";
+import { asAttempt } from "./attempt/running_attempt.ts";
 import type { CodeSpans } from "./attempt/spans.ts";
 import { type Lap, Stopwatch } from "./attempt/stopwatch.ts";
 import type { HandlerContext } from "./define.ts";
@@ -150,7 +151,9 @@ export class InlineRunner {
     };
     this.#attempts.set(order.key.token, attempt);
     this.#startTimeout(attempt);
-    const call = () => around(() => this.#stopwatch.start((lap) => this.#call(attempt, code, lap)));
+    const running = { jobId: order.key.jobId, attempt: order.key.attempt, after: this.#after };
+    const begin = () => this.#stopwatch.start((lap) => this.#call(attempt, code, lap));
+    const call = () => around(() => asAttempt(running, begin));
     const spans = this.#spans;
     // Also for one that is not traced, because the runner may have been made within another trace.
     attempt.context.runInAsyncScope(spans ? () => spans.within(order.trace?.parent, call) : call);
@@ -171,6 +174,11 @@ export class InlineRunner {
       controller?.abort(new DOMException("the node is stopping", "AbortError"));
     }
   }
+
+  readonly #after = (ms: number, run: () => void) => {
+    const timer = this.#clock.after(ms, run);
+    return () => timer.cancel();
+  };
 
   #startTimeout(attempt: InlineAttempt): void {
     if (attempt.timeoutMs === null || attempt.reason !== null) return;
@@ -251,10 +259,7 @@ export class InlineRunner {
       neighbours: this.#neighbours,
       lateCalls: this.#lateCalls,
       now: () => this.#clock.wallMs(),
-      after: (ms, run) => {
-        const timer = this.#clock.after(ms, run);
-        return () => timer.cancel();
-      },
+      after: this.#after,
       sink: {
         progress: (percent) => live() && reports.progress(key, percent),
         news: (news) => live() && reports.news(key, news),

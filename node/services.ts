@@ -9,6 +9,7 @@ import { WorkerService } from "../services/workers/worker_service.ts";
 import { Keys } from "../services/keys/key_service.ts";
 import { createFlowService } from "../services/flows/flow_service.ts";
 import { BacklogService } from "../services/backlogs/backlog_service.ts";
+import { Deadlocks } from "../services/deadlocks/deadlocks_driver.ts";
 import { HistoryService } from "../services/history/history_service.ts";
 import { createJobService, type JobServiceDeps } from "../services/jobs/job_service.ts";
 import { missingHandlerExplainer } from "../services/jobs/missing_handler.ts";
@@ -58,7 +59,7 @@ function basicServices(options: ServicesOptions): NodeServices {
   const isMissing = (name: string, queue?: string) => options.dispatcher.isMissing(name, queue);
   const missing = () =>
     missingHandlerExplainer(options.config.node.id, () => executor.status(), isMissing);
-  const services: Omit<NodeServices, "backlogs"> = {
+  const services: Omit<NodeServices, "backlogs" | "deadlocks"> = {
     ...servicesOfFeatures(features),
     timedPauses: options.timedPauses,
     replayWarnings: (namespaces) => options.replayWarnings.list(namespaces),
@@ -128,5 +129,16 @@ function basicServices(options: ServicesOptions): NodeServices {
     jobs: services.jobs,
     workersFor: (job) => options.isForWorkers(job) ? options.workers.registry.countFor(job) : 0,
   });
-  return { ...services, backlogs };
+  const deadlocks = new Deadlocks({
+    clock,
+    system,
+    nodes: options.host.nodes,
+    ownerOf: (id) => options.cluster?.cluster.ownerOf(system.shardOf(id)),
+    jobs: services.jobs,
+    slots: options.slots,
+    dispatcher: options.dispatcher,
+    registry: options.workers.registry,
+    dedicatedSandboxes: options.config.executors.dedicatedWorkers,
+  });
+  return { ...services, backlogs, deadlocks };
 }

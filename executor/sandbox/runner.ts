@@ -12,6 +12,8 @@
  */
 import { SubmissionRefused } from "../../actors/job/submitting/submit_call.ts";
 import { AsyncStorage } from "../../handler/attempt/async_storage.ts";
+import { afterRealTime } from "../../handler/attempt/real_timer.ts";
+import { asAttempt } from "../../handler/attempt/running_attempt.ts";
 import { attemptOf, createContext } from "../../handler/attempt/context.ts";
 import { cut } from "../../handler/attempt/error_report.ts";
 import { failureOf } from "../../handler/attempt/failure.ts";
@@ -210,8 +212,9 @@ export class Runner {
     this.#load++;
     this.#begun++;
     this.#table.enter(slot);
-    const call = () =>
-      this.#context.run(attempt, () => this.#stopwatch.start((lap) => this.#call(attempt, lap)));
+    const running = { jobId: order.jobId, attempt: order.attempt, after: afterRealTime };
+    const begin = () => this.#stopwatch.start((lap) => this.#call(attempt, lap));
+    const call = () => this.#context.run(attempt, () => asAttempt(running, begin));
     if (this.#spans === undefined) call();
     else this.#spans.within(order.traceparent, call);
     this.#table.leave();

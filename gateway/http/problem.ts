@@ -26,6 +26,7 @@ export const PROBLEM_KINDS = {
   "wrong-method": [405, "Method not allowed"],
   "too-slow": [408, "The body did not arrive in time"],
   "conflict": [409, "Not allowed in the current state"],
+  "deadlock": [409, "The wait would never end"],
   "mailbox-full": [409, "The job's mailbox is full"],
   "too-large": [413, "The request is too large"],
   "wrong-media-type": [415, "The content type is not accepted"],

@@ -139,6 +139,7 @@ export function fakeServices(
       throw new Error("this gateway reads no submissions of handlers");
     }),
     records: createRecordService(flowSystem, () => Promise.resolve()),
+    deadlocks: { check: () => Promise.resolve(undefined) },
     replayWarnings: () => Promise.resolve([]),
     jobs,
     history,

@@ -52,12 +52,12 @@ import { GRACE_MS } from "./outcomes.ts";
 import type { AttemptFacts, ContextParts } from "./parts.ts";
 import { Date, JSON, Object, Promise } from "./primordials.ts";
 import { StatusReports } from "./status.ts";
+import { afterRealTime } from "./real_timer.ts";
 
 /** The longest backoff of a step for which the job isn't suspended, ms. */
 const IN_PLACE_MS_MAX = 5_000;
 /** What `ctx.continueAsNew` returns. */
 const CONTINUES = Object.freeze({ continues: "as new" });
-const { setTimeout, clearTimeout } = globalThis;
 
 /** A wrong use of `ctx.continueAsNew`. Not retried. */
 class ContinueRefusedError extends Error {
@@ -558,8 +558,3 @@ export class Attempt implements StepHost, CheckpointHost {
 }
 
 const RETURN_IT = "write `return ctx.continueAsNew(payload)`";
-
-function afterRealTime(ms: number, run: () => void): () => void {
-  const timer = setTimeout(run, ms);
-  return () => clearTimeout(timer);
-}

@@ -31,6 +31,8 @@ type attempt struct {
 	outbox
 	hasSlot bool
 
+	awaitedJobs awaitedJobs
+
 	mu               sync.Mutex   // guards what follows, and the assignment's Checkpoint
 	steps            *stepHistory // nil until it is needed, like the next four
 	waits            *waits

@@ -172,7 +172,8 @@ func (h *JobHandle[R]) Get(ctx context.Context) (*Job, error) {
 // Result waits until the job has ended. If it failed or was cancelled, the error is a
 // [JobNotCompletedError]. The result of a job that is [NotKept] can be read for up to a minute.
 // A key with the scope observe gets a [RefusedError] at once. Like Wait, it fails at once on the
-// handle from the submission of a [Signal].
+// handle from the submission of a [Signal]. With a handler's context, both return a [RefusedError]
+// if the job can't end while that handler waits: use [Call] there.
 func (h *JobHandle[R]) Result(ctx context.Context) (R, error) {
 	var result R
 	job, err := h.wait(ctx, true)
@@ -197,6 +198,10 @@ func (h *JobHandle[R]) wait(ctx context.Context, onlyResult bool) (*Job, error) 
 	if h.isSignal {
 		return nil, errNoAnswer
 	}
+	return h.client.unlessDeadlocked(ctx, h.ID, func(ctx context.Context) (*Job, error) { return h.awaitEnd(ctx, onlyResult) })
+}
+
+func (h *JobHandle[R]) awaitEnd(ctx context.Context, onlyResult bool) (*Job, error) {
 	for {
 		end, shared := jobEnd{}, false
 		if h.client.ends != nil {

@@ -6,6 +6,8 @@ import { createRequire } from "node:module";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
 import { parentPort } from "node:worker_threads";
+import { afterRealTime } from "../../../handler/attempt/real_timer.ts";
+import { asAttempt } from "../../../handler/attempt/running_attempt.ts";
 import {
   type Ending,
   type Envelope,
@@ -30,7 +32,7 @@ let isLast = false;
 
 (parentPort ?? process).on("message", (envelope: Envelope<ToSandbox>) => {
   const message = envelope?.orrery;
-  if (message?.kind === "start") running = run(message);
+  if (message?.kind === "start") running = start(message);
   if (message?.kind === "cancel") cancellation?.abort(message.reason);
   if (message?.kind === "answer") answers.get(message.id)?.(message);
 });
@@ -57,6 +59,11 @@ async function exitAfterJob(): Promise<void> {
   isLast = true;
   await running;
   process.exit();
+}
+
+function start(message: Start): Promise<void> {
+  if (message.running === undefined) return run(message);
+  return asAttempt({ ...message.running, after: afterRealTime }, () => run(message));
 }
 
 async function run({ url, job, token }: Start): Promise<void> {

@@ -30,6 +30,8 @@ export interface Start {
   readonly url: string;
   readonly job: Readonly<Record<string, unknown>>;
   readonly token: string | undefined;
+  /** Orrery's id of the job, and the number of its attempt. */
+  readonly running: { readonly jobId: string; readonly attempt: number } | undefined;
 }
 
 export type ToSandbox =

@@ -13,6 +13,7 @@ import { fileURLToPath, pathToFileURL } from "node:url";
 import { Worker as Thread } from "node:worker_threads";
 import type { Job } from "./job.ts";
 import type { SandboxedOptions } from "./options.ts";
+import { runningAttempt } from "../../../handler/attempt/running_attempt.ts";
 import { SANDBOX_ENTRY } from "./sandbox_entry.ts";
 import {
   type Ending,
@@ -104,8 +105,10 @@ class Sandbox {
 
   async run(job: Job, rest: { url: string; token: string | undefined }): Promise<Ending> {
     const fields = { ...job.asJSON(), queueName: job.queueName, prefix: job.prefix };
+    const own = runningAttempt();
+    const running = own && { jobId: own.jobId, attempt: own.attempt };
     const ending = await new Promise<Ending>((end) => {
-      this.send({ kind: "start", job: fields, ...rest });
+      this.send({ kind: "start", job: fields, running, ...rest });
       this.#current = { job, end };
     });
     await this.#calls;

@@ -87,6 +87,26 @@ export interface paths {
         readonly patch?: never;
         readonly trace?: never;
     };
+    readonly "/job/{id}/deadlock-check": {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        readonly get?: never;
+        readonly put?: never;
+        /**
+         * Check that a running job can go on although it waits for other jobs
+         * @description Libraries send this every second while a handler waits for a job's result. It stores nothing, but the job counts as waiting in the checks of others for 2.5 s.
+         */
+        readonly post: operations["checkDeadlock"];
+        readonly delete?: never;
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
     readonly "/jobs/counts": {
         readonly parameters: {
             readonly query?: never;
@@ -2933,6 +2953,16 @@ export interface components {
         };
         readonly WaitRequest: {
             readonly ids: readonly string[];
+        };
+        readonly DeadlockChecked: {
+            /** @description False: the attempt is over or is being stopped, so stop asking. */
+            readonly running: boolean;
+        };
+        readonly DeadlockCheck: {
+            /** @description The number of the attempt that waits. */
+            readonly attempt: number;
+            /** @description The jobs whose ends it waits for; of more than 100, the first ones. */
+            readonly awaited: readonly components["schemas"]["JobId"][];
         };
         readonly JobPage: {
             readonly jobs: readonly components["schemas"]["Job"][];
@@ -6097,6 +6127,8 @@ export type ZonedMoment = components['schemas']['ZonedMoment'];
 export type BulkAnswer = components['schemas']['BulkAnswer'];
 export type BatchAnswer = components['schemas']['BatchAnswer'];
 export type WaitRequest = components['schemas']['WaitRequest'];
+export type DeadlockChecked = components['schemas']['DeadlockChecked'];
+export type DeadlockCheck = components['schemas']['DeadlockCheck'];
 export type JobPage = components['schemas']['JobPage'];
 export type JobCounts = components['schemas']['JobCounts'];
 export type JobMatches = components['schemas']['JobMatches'];
@@ -6470,6 +6502,50 @@ export interface operations {
                 };
                 content: {
                     readonly "text/event-stream": string;
+                };
+            };
+            /** @description Refused */
+            readonly default: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    readonly checkDeadlock: {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path: {
+                readonly id: components["schemas"]["JobId"];
+            };
+            readonly cookie?: never;
+        };
+        readonly requestBody: {
+            readonly content: {
+                readonly "application/json": components["schemas"]["DeadlockCheck"];
+            };
+        };
+        readonly responses: {
+            /** @description No deadlock is known */
+            readonly 200: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/json": components["schemas"]["DeadlockChecked"];
+                };
+            };
+            /** @description None of the awaited jobs can end while this one waits */
+            readonly 409: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
                 };
             };
             /** @description Refused */

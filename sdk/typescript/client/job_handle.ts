@@ -11,6 +11,7 @@ import { withWholeDelay } from "../../../runtime/whole_delay.ts";
 import { segment, withQuery } from "./address.ts";
 import type { JobAmendment, PurgedJob } from "./api_types.ts";
 import type { Deduplicated } from "./batcher.ts";
+import { unlessDeadlocked } from "./deadlock_checks.ts";
 import { EndWatcher, endWatcherOf } from "./end_watcher.ts";
 import { follow, type FollowOptions, openEvents } from "./event_source.ts";
 import {
@@ -98,7 +99,8 @@ export class JobHandle<Payload = unknown, Result = unknown> {
    * The job's result, when it has completed; waits without end, or until the signal aborts. Rejects with a
    * `JobNotCompletedError` when it has failed or was cancelled, and with a `RefusedError` that says so when it was
    * deleted before it could be read: its `retention` is too short. With a key that only observes, it rejects at once.
-   * So it does, like `ended`, if this handle is from the submission of a signal.
+   * So it does, like `ended`, if this handle is from the submission of a signal. In a handler, both reject with a
+   * `RefusedError` of the kind `deadlock` if the job can't end while that handler waits: use `ctx.call` there.
    */
   async result(options: CallOptions = {}): Promise<Result> {
     const job = await this.#ended(options, assertValues).catch(async (error) => {
@@ -121,6 +123,17 @@ export class JobHandle<Payload = unknown, Result = unknown> {
   /** `check` sees the job whenever it is polled, which is the only way for a key that only observes. */
   async #ended(options: CallOptions, check?: (job: Job) => void): Promise<Job<Payload, Result>> {
     if (this.#submission?.isSignal) throw new TypeError(NO_ANSWER);
+    const wait = { requester: this.#requester, id: this.id, signal: options.signal };
+    return await unlessDeadlocked(
+      wait,
+      (signal) => this.#waitForEnd(signal ? { signal } : {}, check),
+    );
+  }
+
+  async #waitForEnd(
+    options: CallOptions,
+    check?: (job: Job) => void,
+  ): Promise<Job<Payload, Result>> {
     let exists = this.#submission !== undefined;
     for (;;) {
       const outcome = await endWatcherOf(this.#requester).wait(this.id, options.signal);

@@ -326,6 +326,7 @@ export const CASES: readonly Case[] = [
     .map((name) => stops(name)),
   ...[
     "POST /jobs/wait",
+    "POST /job/{id}/deadlock-check",
     "POST /schedule/preview",
     "POST /files/jobs",
     "POST /files/calendar",

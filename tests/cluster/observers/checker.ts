@@ -77,6 +77,7 @@ const GUESSES = [
 ];
 
 const BODIES: Readonly<Record<string, readonly unknown[]>> = {
+  checkDeadlock: [{ attempt: 1, awaited: ["succeeds"] }],
   waitForJobs: [{ ids: ["succeeds", "fails"] }],
   previewSchedule: [{ id: "of-job", every: "1h", job: { name: "fails", queue: QUEUE } }],
   graphql: [

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import asyncio
+import math
 import ssl
+import time
 from collections.abc import AsyncGenerator, AsyncIterator, Iterable, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
@@ -29,6 +31,7 @@ from .calls import (
     Outcome,
     Request,
     Submitted,
+    check_deadlock,
     id_to_command,
     job_path,
     refuse_to_wait,
@@ -198,6 +201,8 @@ class AsyncClient:
                     step = call.send(response)
         except StopIteration as end:
             return cast(R, end.value)
+        finally:
+            call.close()
 
     async def _send(self, request: Request) -> Response:
         batcher = self._batcher()
@@ -216,9 +221,15 @@ class AsyncClient:
 
     async def _end(self, end: End) -> object:
         ended = asyncio.wrap_future(self._ends().wait(end.job_id))
+        deadline = math.inf if end.seconds is None else time.monotonic() + end.seconds
         try:
-            await asyncio.wait([ended], timeout=end.seconds)
-            return ended.result() if ended.done() else None
+            while True:
+                seconds = end.checks.seconds_until(deadline) if end.checks else end.seconds
+                await asyncio.wait([ended], timeout=seconds)
+                if end.checks and not (ended.done() and ended.result()):
+                    await self._run(check_deadlock(end.checks))
+                if ended.done() or not end.checks or time.monotonic() >= deadline:
+                    return ended.result() if ended.done() else None
         finally:
             ended.cancel()
 

@@ -4,6 +4,7 @@ Each call is a generator that yields a request, an end or seconds to wait for, a
 response. So the synchronous and the asynchronous client share them.
 """
 
+import contextlib
 import functools
 import json
 import logging
@@ -34,6 +35,7 @@ from .._protocol.trace_context import may_refuse_trace, trace_header, untraced
 from .._values.durations import Duration, milliseconds
 from .._values.json_text import to_bytes, to_text
 from .batch_format import batch_item
+from .deadlock_checks import DeadlockChecks, awaiting
 from .failover import Failover
 from .hidden_values import read_shown_job, require_values
 from .item_ids import is_list_id, item_id, needs_item_id
@@ -47,6 +49,7 @@ logger = logging.getLogger("orrery")
 T = TypeVar("T")
 
 _RESPONSE_SECONDS_MAX = 30
+_CHECK_SECONDS_MAX = 5
 _RETRY_AFTER_SECONDS_MAX = 60
 _BULK_JOBS_MAX = 1_000
 _BULK_BYTES_MAX = 1_000_000
@@ -73,9 +76,20 @@ class End(NamedTuple):
 
     job_id: str
     seconds: float | None
+    checks: DeadlockChecks | None
+    """In a handler. The client runs `check_deadlock` whenever it has waited as long as they say."""
 
 
 Call = Generator[Request | End | float, Any, T]
+
+
+def check_deadlock(checks: DeadlockChecks) -> Call[None]:
+    """Raises the node's refusal if the awaited jobs can never end."""
+    if (body := checks.due_body()) is not None:
+        path = f"{job_path(checks.job_id)}/deadlock-check"
+        with contextlib.suppress(UnreachableError):
+            checks.take((yield Request("POST", path, body, _CHECK_SECONDS_MAX, {})))
+    checks.raise_refusal()
 
 
 @dataclass(frozen=True)
@@ -518,10 +532,16 @@ class Calls:
             after = page["next"]
 
     def wait(self, job_id: str, timeout: float | None, for_result: bool = False) -> Call[Job]:
+        with awaiting(job_id) as checks:
+            return (yield from self._wait(job_id, timeout, for_result, checks))
+
+    def _wait(
+        self, job_id: str, timeout: float | None, for_result: bool, checks: DeadlockChecks | None
+    ) -> Call[Job]:
         began = time.monotonic()
         while True:
             left = None if timeout is None else timeout - (time.monotonic() - began)
-            if (left is None or left > 0) and (ended := (yield End(job_id, left))):
+            if (left is None or left > 0) and (ended := (yield End(job_id, left, checks))):
                 if "outcome" in ended:
                     raise RefusedError(404, ended)
                 return read_shown_job(ended)

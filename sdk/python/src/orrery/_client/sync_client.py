@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ssl
+import math
 import time
 from collections.abc import Generator, Iterable, Iterator, Mapping, Sequence
 from concurrent import futures
@@ -29,6 +30,7 @@ from .calls import (
     Outcome,
     Request,
     Submitted,
+    check_deadlock,
     id_to_command,
     job_path,
     refuse_to_wait,
@@ -201,6 +203,8 @@ class Client:
                     step = call.send(response)
         except StopIteration as end:
             return cast(R, end.value)
+        finally:
+            call.close()
 
     def _send(self, request: Request) -> Response:
         batcher = self._batcher()
@@ -210,8 +214,16 @@ class Client:
 
     def _end(self, end: End) -> object:
         ended = self._ends().wait(end.job_id)
+        deadline = math.inf if end.seconds is None else time.monotonic() + end.seconds
         try:
-            return ended.result() if futures.wait([ended], end.seconds).done else None
+            if (checks := end.checks) is None:
+                return ended.result() if futures.wait([ended], end.seconds).done else None
+            while True:
+                if futures.wait([ended], checks.seconds_until(deadline)).done and ended.result():
+                    return ended.result()
+                self._run(check_deadlock(checks))
+                if ended.done() or time.monotonic() >= deadline:
+                    return ended.result() if ended.done() else None
         finally:
             ended.cancel()
 

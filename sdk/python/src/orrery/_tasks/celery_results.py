@@ -15,6 +15,7 @@ from .._client.default_client import default_client
 from .._client.hidden_values import require_values
 from .._client.sync_client import JobHandle
 from .._errors import JobNotCompletedError, RefusedError
+from .._handler.attempt import current_attempt
 from .._job import Job
 from .._protocol.task_settings import task_settings
 from .expiry import EXPIRED
@@ -32,10 +33,12 @@ _STATES = {
 
 
 class _Polling(TypedDict, total=False):
-    """Options of Celery's `get` that have no effect: a task may wait for another."""
+    """Further options of Celery's `get`."""
 
     disable_sync_subtasks: bool
+    """True refuses the wait inside a task. By default, only one that would never end is refused."""
     interval: float
+    """It has no effect, because results aren't polled."""
 
 
 class _Outcome(Generic[R]):
@@ -199,18 +202,23 @@ class AsyncResult(_Outcome[R]):
         self,
         timeout: float | None = None,
         propagate: Literal[True] = True,
-        **unused: Unpack[_Polling],
+        **options: Unpack[_Polling],
     ) -> R: ...
     @overload
     def get(
-        self, timeout: float | None = None, *, propagate: bool, **unused: Unpack[_Polling]
+        self, timeout: float | None = None, *, propagate: bool, **options: Unpack[_Polling]
     ) -> R | JobNotCompletedError: ...
     def get(
-        self, timeout: float | None = None, propagate: bool = True, **unused: Unpack[_Polling]
+        self, timeout: float | None = None, propagate: bool = True, **options: Unpack[_Polling]
     ) -> R | JobNotCompletedError:
         """Waits as `JobHandle.result` does. Without `propagate`, it returns the job's error."""
-        for name in unused.keys() - _Polling.__annotations__.keys():
+        for name in options.keys() - _Polling.__annotations__.keys():
             raise TypeError(f"get() has no option {name}: it takes timeout and propagate")
+        if options.get("disable_sync_subtasks") and current_attempt.get() is not None:
+            raise RuntimeError(
+                f"a task waits for job {self.id} with disable_sync_subtasks=True: use ctx.call,"
+                " which frees the task's slot while it waits, or a chain"
+            )
         try:
             return self._result(timeout)
         except JobNotCompletedError as error:
@@ -248,13 +256,13 @@ class GroupResult(list[Any]):
         return self.results
 
     def get(
-        self, timeout: float | None = None, propagate: bool = True, **unused: Unpack[_Polling]
+        self, timeout: float | None = None, propagate: bool = True, **options: Unpack[_Polling]
     ) -> list[Any]:
         """Waits for the results, in the group's order. `timeout` is for all of them."""
         began, values = time.monotonic(), []
         for one in self.results:
             left = None if timeout is None else max(0, began + timeout - time.monotonic())
-            values.append(one.get(left, propagate=propagate, **unused))
+            values.append(one.get(left, propagate=propagate, **options))
         return values
 
     join = get

@@ -36,6 +36,10 @@ _JUMPS_MAX = 10_000
 _DEPTH_MAX = 8
 """Of eager calls within each other. Deeper jobs run afterwards, so that chains have no limit."""
 _ENDS_OF_ATTEMPTS = (Exception, SystemExit, asyncio.CancelledError, Stopped, Suspended)
+_IN_HANDLER = (
+    ". A handler keeps its slot and its keys while it waits for a result: use ctx.call, and don't"
+    " wait for a job with the same unique key"
+)
 
 
 @dataclass
@@ -145,7 +149,8 @@ class Driver:
                     raise TimeoutError(f"job {job.id} is still {job.shown_state} after {seconds} s")
                 return 0
             if agenda.next_in_ms == math.inf:
-                raise TimeoutError(f"job {job.id} would never end: {self._why_stuck(job)}")
+                advice = _IN_HANDLER if _outer()[1] else ""
+                raise TimeoutError(f"job {job.id} would never end: {self._why_stuck(job)}{advice}")
             return agenda.next_in_ms
 
         if job.is_finished:

@@ -1,0 +1,50 @@
+/**
+ * DeadlockRoute: `POST /job/{id}/deadlock-check`, which libraries ask while a handler waits for other jobs.
+ * @module
+ */
+import { z } from "../../deps.ts";
+import { actorId } from "../../runtime/ids.ts";
+import type { Deadlocks } from "../../services/deadlocks/deadlocks_driver.ts";
+import { Problem } from "../http/problem.ts";
+import { missing } from "../http/refusals.ts";
+import { type Route, route } from "../http/route.ts";
+import { jobId } from "../schemas/fields.ts";
+
+const requestSchema = z.strictObject({
+  attempt: z.int().min(1).meta({ description: "The number of the attempt that waits." }),
+  awaited: z.array(jobId).min(1).max(100)
+    .meta({ description: "The jobs whose ends it waits for; of more than 100, the first ones." }),
+}).meta({ id: "DeadlockCheck" });
+
+const answerSchema = z.strictObject({
+  running: z.boolean().meta({
+    description: "False: the attempt is over or is being stopped, so stop asking.",
+  }),
+}).meta({ id: "DeadlockChecked" });
+
+export function deadlockRoute(deadlocks: Pick<Deadlocks, "check">): Route {
+  return route({
+    method: "POST",
+    path: "/job/{id}/deadlock-check",
+    access: { scope: "read", over: "queues" },
+    id: "checkDeadlock",
+    tag: "jobs",
+    summary: "Check that a running job can go on although it waits for other jobs",
+    description: "Libraries send this every second while a handler waits for a job's result. " +
+      "It stores nothing, but the job counts as waiting in the checks of others for 2.5 s.",
+    params: z.strictObject({ id: jobId }),
+    body: { schema: requestSchema },
+    responses: {
+      200: { description: "No deadlock is known", schema: answerSchema },
+      409: { description: "None of the awaited jobs can end while this one waits" },
+    },
+    handle: async ({ params: { id }, body: { attempt, awaited } }, { jobs }) => {
+      const record = await jobs.get(id);
+      if (record === undefined) return missing("job", id);
+      const { running } = record.job;
+      if (running?.number !== attempt || running.cancelling) return { running: false };
+      const why = await deadlocks.check(record, awaited.map((one) => actorId(one)));
+      return why === undefined ? { running: true } : new Problem("deadlock", why);
+    },
+  });
+}

@@ -1,0 +1,141 @@
+/** A handler that waits for another job's result goes on, or gets an error at once (deadlock.DL1, deadlock.DL2). */
+import assert from "node:assert/strict";
+import { defineJob, type HandlerContext } from "../../mod.ts";
+import { createTestNode, type TestNode } from "../../testing.ts";
+
+type Client = TestNode["client"];
+
+/** `sync` does `wait`, and returns its error. `part` returns its payload, and `middle` calls it. */
+function waitingNode(
+  wait: (client: Client, ctx: HandlerContext) => Promise<unknown>,
+  slots = 10,
+) {
+  const handlers = [
+    defineJob({ name: "part", run: (_, item) => item }),
+    defineJob({ name: "middle", run: (ctx) => ctx.call("part", 1, { queue: "one" }) }),
+    defineJob({ name: "sync", run: (ctx) => wait(node.client, ctx).catch(String) }),
+  ];
+  const node: TestNode = createTestNode({
+    handlers,
+    config: { node: { slots } },
+    patienceMs: 5,
+  });
+  /** The results of so many `sync` jobs, which all end within seconds. */
+  const run = async (count: number, options: object = {}) => {
+    const jobs = await Promise.all(
+      Array.from({ length: count }, () => node.client.submit("sync", null, options)),
+    );
+    await node.pass("3s");
+    const ends = await Promise.all(jobs.map((job) => job.get()));
+    assert.deepEqual(ends.map(({ state }) => state), ends.map(() => "completed"));
+    return ends.map(({ result }) => result);
+  };
+  return { node, client: node.client, run };
+}
+
+function resultOf(name: string, options: object = {}) {
+  return async (client: Client) => await (await client.submit(name, 1, options)).result();
+}
+
+/** Exactly one wait was refused, for this reason, and the others have their results. */
+function assertOneRefusal(results: readonly unknown[], why: RegExp): void {
+  const [refusal, ...others] = results.filter((result) => result !== 1);
+  assert.match(String(refusal), /^RefusedError: 409 .* waits for job .*ctx\.call/);
+  assert.match(String(refusal), why);
+  assert.deepEqual(others, []);
+}
+
+Deno.test("when all slots wait, one wait is refused and the others go on; with a free slot, none is", async () => {
+  const { run } = waitingNode(resultOf("part"), 3);
+  assertOneRefusal(await run(3), /the 3 slots of its node/);
+  assert.deepEqual(await run(2), [1, 1]);
+});
+
+for (
+  const [settings, why] of [
+    [{ concurrency: 2 }, /the 2 that its queue allows/],
+    [{ perKey: { concurrency: 2 } }, /the 2 that its key allows/],
+  ] as const
+) {
+  Deno.test(`a wait is refused only when waiting handlers use up ${JSON.stringify(settings)}`, async () => {
+    const options = { queue: "q", concurrencyKey: "ann" };
+    const { client, run } = waitingNode(resultOf("part", { ...options, delay: 500 }));
+    await client.queues.put("q", settings);
+    assertOneRefusal(await run(2, options), why);
+    assert.deepEqual(await run(1, options), [1]);
+  });
+}
+
+Deno.test("a wait for a job behind the waiter's ordered key is refused, but not for one with another key", async () => {
+  const options = { queue: "q", concurrencyKey: "ann" };
+  const { client, run } = waitingNode(resultOf("part", options));
+  await client.queues.put("q", { perKey: { ordered: true } });
+  assertOneRefusal(await run(1, options), /the waiting job's ordered key/);
+  assert.deepEqual(await run(1, { ...options, concurrencyKey: "bob" }), [1]);
+});
+
+for (const [onConflict, why] of [["queue-one", /unique key/], ["keep", /own result/]] as const) {
+  Deno.test(`a wait for the waiter's own unique key is refused, with ${onConflict}`, async () => {
+    const unique = { key: "k", onConflict };
+    let runs = 0;
+    const { run } = waitingNode(async (client) =>
+      ++runs === 1 ? await resultOf("sync", { unique })(client) : 1
+    );
+    assertOneRefusal(await run(1, { unique }), why);
+  });
+}
+
+Deno.test("a wait is refused if the awaited job's child, or its parent in a flow, needs the waiter's place", async () => {
+  const afterPart = async (client: Client) => {
+    await client.flows.submit({
+      upfront: true,
+      jobs: [
+        { key: "first", jobId: "first", job: { name: "part", queue: "one" } },
+        { key: "last", jobId: "last", job: { name: "part" }, dependsOn: ["first"] },
+      ],
+    });
+    return await client.job("last").ended();
+  };
+  for (const wait of [resultOf("middle"), afterPart]) {
+    const { client, run } = waitingNode(wait);
+    await client.queues.put("one", { concurrency: 1 });
+    assertOneRefusal(await run(1, { queue: "one" }), /the 1 that its queue allows/);
+  }
+});
+
+Deno.test("a wait goes on while a job that waits for nothing has the other place", async () => {
+  const work = Promise.withResolvers<number>();
+  const { node, client } = waitingNode(
+    (client, { jobId }) => jobId === "busy" ? work.promise : resultOf("part")(client),
+    2,
+  );
+  await client.submit("sync", null, { id: "busy" });
+  const job = await client.submit("sync", null);
+  await node.pass("3s");
+  assert.equal((await job.get()).state, "running");
+  work.resolve(0);
+  assert.equal(await job.result(), 1);
+});
+
+Deno.test("a race goes on while one of its jobs can end", async () => {
+  const { client, run } = waitingNode(async (client) => {
+    const race = new AbortController();
+    const jobs = await Promise.all(
+      [{ queue: "one" }, { delay: 1_500 }].map((options) => client.submit("part", 1, options)),
+    );
+    return await Promise.race(jobs.map((job) => job.result({ signal: race.signal })))
+      .finally(() => race.abort());
+  });
+  await client.queues.put("one", { concurrency: 1 });
+  assert.deepEqual(await run(1, { queue: "one" }), [1]);
+});
+
+Deno.test("a handler that only waits for a deadlocked one is not the one that is refused", async () => {
+  const { client, run } = waitingNode(async (client, { queue }) => {
+    if (queue === "one") return await resultOf("part", { queue })(client);
+    return await resultOf("sync", { queue: "one" })(client).then((result) => [result]);
+  });
+  await client.queues.put("one", { concurrency: 1 });
+  const [result] = await run(1);
+  assertOneRefusal(result as unknown[], /the 1 that its queue allows/);
+});
