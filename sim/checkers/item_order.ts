@@ -1,6 +1,6 @@
 /**
- * ItemOrder: no item of an ordered key overtakes an earlier plain job of that key, and no job overtakes an item. Only the
- * items of different lists may overtake each other, by joining a list that has an earlier place.
+ * ItemOrder: nothing overtakes an earlier job or item of its ordered key, whichever list it joins, and whether a client or
+ * a replayed handler submits it.
  *
  * Intuition: a plain job among the items is a whole list of one, so all that runs is a list. Two payloads have an order if
  * one was acknowledged before the other was first sent, or if one sender has sent both.
@@ -56,12 +56,8 @@ export const itemOrder: Checker = {
       atRest: () => {
         const all = [...started.values()].flat();
         for (const [at, { item, jobId, key }] of all.entries()) {
-          const hasJoined = !item.isPlain && started.get(jobId)![0]!.item !== item;
-          const mayOvertake = (other: ItemPayload) =>
-            hasJoined && !other.isPlain && other.group !== item.group;
           const overtaken = all.slice(at).find((later) =>
-            later.key === key && later.jobId !== jobId && precedes(later.item, item) &&
-            !mayOvertake(later.item)
+            later.key === key && later.jobId !== jobId && precedes(later.item, item)
           );
           if (overtaken === undefined) continue;
           fail(

@@ -101,6 +101,8 @@ class Lists {
     for (const earlier of this.#lists.values()) {
       if (earlier === list) break;
       if (earlier.first.group !== list.first.group) continue;
+      // The place of a list that a handler begins is older than the list (item_order.ts).
+      if (spec.submittedBy !== undefined) continue;
       if (ledger.committed(earlier.id)!.job.finishedAtMs !== null) continue;
       fail(id, `started before ${earlier.id}, the earlier list of its ordered key, had ended`);
     }

@@ -19,13 +19,15 @@ import type { ReportsWithSubmit } from "../../handler/inline_runner.ts";
 import { readSubmission } from "../../node/executor/handler_submission.ts";
 import type { Clock, Timer } from "../../runtime/clock.ts";
 import { Fault } from "../../runtime/fault.ts";
+import { ORDERED_GATHERER } from "../plans/planned_item.ts";
 import { LEAVER } from "../plans/winding_down.ts";
 import { WORKFLOW_HANDLER } from "../plans/workflows.ts";
 import type { Observe } from "../record/events.ts";
 import type { Random } from "../world/random.ts";
+import { gatherInOrder } from "./ordered_gatherer.ts";
 import type { ProcessLife } from "./process_life.ts";
 import { GRACE_MS, HEALED_SCRIPT, type Script, scriptOf } from "./scripts.ts";
-import { runWorkflowAttempt } from "./workflow_attempt.ts";
+import { runWorkflowAttempt, type WorkflowAttempt } from "./workflow_attempt.ts";
 
 export interface SimExecutorOptions {
   readonly boot: string;
@@ -144,6 +146,10 @@ export class SimExecutor implements Executor {
     const own = this.#options.own?.get(order.name);
     if (own) return void this.#runOwn(live, own);
     if (order.name === WORKFLOW_HANDLER || order.name === LEAVER) return this.#runWorkflow(live);
+    if (order.key.jobId === ORDERED_GATHERER) {
+      const random = this.#options.random.fork(ORDERED_GATHERER);
+      return this.#runWorkflow(live, (ctx) => gatherInOrder(ctx, random));
+    }
     const script = this.#scriptOf(order);
     const { timeoutMs } = order;
     if (timeoutMs !== null && script.forMs > timeoutMs) {
@@ -163,7 +169,7 @@ export class SimExecutor implements Executor {
     if (script.talks) void this.#talk(order);
   }
 
-  #runWorkflow(live: Live): void {
+  #runWorkflow(live: Live, run?: WorkflowAttempt["run"]): void {
     const { clock, life, observe } = this.#options;
     const { signal } = live.controller = new AbortController();
     const isLive = () => !life.dead && this.#live.has(live.order.key.token);
@@ -172,7 +178,7 @@ export class SimExecutor implements Executor {
       if (isLive() && (!live.aborted || outcome.kind === "ok")) this.#end(live, outcome);
     };
     const reports = this.#reports;
-    void runWorkflowAttempt(live.order, { clock, reports, observe, signal, isLive, end });
+    void runWorkflowAttempt(live.order, { clock, reports, observe, signal, isLive, end, run });
   }
 
   async #runOwn(

@@ -7,13 +7,7 @@
  */
 import type { AttemptOrder, AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
 import { POSTPONED_NAME } from "../../actors/job/attempt/postponement.ts";
-import {
-  GATHERED_SIZE,
-  GATHERER,
-  type ItemPayload,
-  ORDERED_GATHERER,
-} from "../plans/planned_item.ts";
-import { ORDERED_QUEUE } from "../plans/ordered_keys.ts";
+import { GATHERED_SIZE, GATHERER, type ItemPayload } from "../plans/planned_item.ts";
 import type { Random } from "../world/random.ts";
 
 /** The course of an attempt. */
@@ -75,8 +69,7 @@ const SCRIPTS_APART: Readonly<Record<string, Write>> = {
     forMs: random.int(5, 200),
     submits: Array.from(
       { length: random.int(1, 9) },
-      (_, at) =>
-        (order.key.jobId === ORDERED_GATHERER ? orderedItemOf : itemOf)(order.key.token, at),
+      (_, at) => itemOf(order.key.token, at),
     ),
     outcome: random.chance(0.3) ? flakyError(random) : OK,
   }),
@@ -124,16 +117,6 @@ function itemOf(sender: string, number: number): object {
   const size = GATHERED_SIZE;
   const payload: ItemPayload = { sender, number, group: "quick default null gathered", size };
   return { name: "quick", collect: { key: "gathered", wait: 500, size }, payload };
-}
-
-/** The first two are plain jobs. Later ones would get ahead of the items (order.BI1). */
-function orderedItemOf(sender: string, number: number): object {
-  const size = GATHERED_SIZE;
-  const item: ItemPayload = { sender, number, group: `quick ${ORDERED_QUEUE} ann gathered`, size };
-  const job = { name: "quick", queue: ORDERED_QUEUE, concurrencyKey: "ann" };
-  return number < 2
-    ? { ...job, collect: false, payload: [{ ...item, isPlain: true }] }
-    : { ...job, collect: { key: "gathered", wait: 500, size }, payload: item };
 }
 
 function postponed(postponedToMs: number): AttemptOutcome {

@@ -5,6 +5,7 @@
 import type { AttemptOrder, AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
 import { attemptOf, createContext } from "../../handler/attempt/context.ts";
 import { failureOf } from "../../handler/attempt/failure.ts";
+import type { HandlerContext } from "../../handler/define.ts";
 import type { ReportsWithSubmit } from "../../handler/inline_runner.ts";
 import { delay } from "../../runtime/async.ts";
 import type { Clock } from "../../runtime/clock.ts";
@@ -21,11 +22,13 @@ export interface WorkflowAttempt {
   /** False once the attempt has ended, or its process has died. */
   readonly isLive: () => boolean;
   readonly end: (outcome: AttemptOutcome) => void;
+  /** The handler; absent: the job's name and payload tell. */
+  readonly run?: ((ctx: HandlerContext) => Promise<unknown>) | undefined;
 }
 
 export async function runWorkflowAttempt(
   order: AttemptOrder,
-  { clock, reports, observe, signal, isLive, end: endAttempt }: WorkflowAttempt,
+  { clock, reports, observe, signal, isLive, end: endAttempt, run }: WorkflowAttempt,
 ): Promise<void> {
   const { key } = order;
   let fate: AttemptOutcome | undefined;
@@ -59,7 +62,9 @@ export async function runWorkflowAttempt(
   try {
     const payload = JSON.parse(order.payload);
     const result = JSON.stringify(
-      order.name === LEAVER
+      run
+        ? await run(ctx)
+        : order.name === LEAVER
         ? await leave(ctx, payload) ?? null
         : await runWorkflow(ctx, (payload as WorkflowPayload).workflow, host),
     );
