@@ -85,6 +85,7 @@ function basicServices(options: ServicesOptions): NodeServices {
       system,
       clock,
       workers: options.workers,
+      versions: options.versions,
       isMissing,
     }),
     replays: new ReplayService(system, options.submissions.check),

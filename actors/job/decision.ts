@@ -23,7 +23,6 @@ import type { JobState } from "./state.ts";
 import { type JobChange, type JobStep, noteSkippedVersions, withState } from "./step.ts";
 import { discardChunks } from "./stream/discarding.ts";
 import { passOnKey } from "./submitting/inherited_keys.ts";
-import { warnOfReplayedOrder } from "./submitting/replayed_order.ts";
 import type { JobTerms } from "./terms.ts";
 import { BY_PURGE, parkOrRelease } from "./upfront.ts";
 import { releaseChildren } from "./waits/held_parent.ts";
@@ -64,8 +63,6 @@ const STAGES: readonly Stage[] = [
   tellSubscribers,
   // This follows all stages that can create a job.
   passOnKey,
-  // This follows `passOnKey`, because an inherited key can be an ordered one.
-  warnOfReplayedOrder,
   // This follows `passOnKey`, which makes a job's draft anew.
   routeNewJobs,
   // A commit has room for only so many inserts, and an ordered key can do without its entry. So these come last.

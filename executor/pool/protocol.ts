@@ -364,7 +364,7 @@ function isSubmitCall(value: unknown): value is SubmitCall {
 
 function isStepEffects(value: unknown): value is StepEffects {
   if (!isRecord(value)) return false;
-  const { submitted, inner, position, error, backoffMs } = value;
+  const { submitted, submitOrder = [], inner, position, error, backoffMs } = value;
   return [position, value.try, backoffMs, value.emitted].every((number) =>
     number === undefined || isCount(number)
   ) &&
@@ -373,6 +373,8 @@ function isStepEffects(value: unknown): value is StepEffects {
     (error === undefined || isErrorReport(error)) && Array.isArray(submitted) &&
     submitted.length <= SUBMITTED_ACTORS_MAX &&
     submitted.every((call) => isSubmitCall(call) && call.kind === "submit") &&
+    Array.isArray(submitOrder) &&
+    submitOrder.every((place) => isCount(place) || isStepUse(place, 3)) &&
     Array.isArray(inner) && inner.length <= JOURNAL_LINES_MAX &&
     inner.every((use) => isStepUse(use, 2));
 }

@@ -28,6 +28,7 @@ import {
   SUBMITTED_BYTES_MAX,
   TOO_MANY_SUBMITTED,
 } from "../../actors/job/submitting/submission.ts";
+import { inSubmitOrder, type PlacedCall } from "../../actors/job/submitting/submit_order.ts";
 import { LikelyIds } from "../../actors/job/submitting/pairing.ts";
 import type { WaitAnswer, WaitRequest } from "../../actors/job/attempt/waits.ts";
 import { checkedRequest, type ReadCall, withChildren } from "./children.ts";
@@ -50,7 +51,9 @@ interface AttemptSubmissions extends Omit<CallOrigin, "submitter"> {
   calls: number;
   actors: number;
   bytes: number;
-  readonly submissions: Map<string, Submission>;
+  /** By id, each with the place of its call. */
+  readonly submissions: Map<string, PlacedCall & { readonly submission: Submission }>;
+  readonly steps: AttemptOrder["steps"];
   /** Ids of the submissions that steps of earlier attempts made; null: none. */
   restored: Set<string> | null;
   refusal: SubmissionRefused | undefined;
@@ -158,7 +161,6 @@ export class Submissions {
   #submit(attempt: AttemptSubmissions, call: SubmitCall): string {
     try {
       const submission = this.#take(attempt, call);
-      attempt.submissions.set(submission.id, submission);
       const earlier = attempt.submitter?.earlier;
       return earlier ? (attempt.ids ??= new LikelyIds(earlier)).of(submission) : submission.id;
     } catch (error) {
@@ -183,11 +185,8 @@ export class Submissions {
 
   #take(attempt: AttemptSubmissions, call: SubmitCall): Submission {
     if (call.kind === "unfit") throw new SubmissionRefused(call.problem);
-    const read = this.#read(attempt, call);
-    const submission: Submission = call.step
-      ? { ...read, step: call.restored ? "stored" : "new" }
-      : read;
-    const earlier = attempt.submissions.get(submission.id);
+    const submission = this.#read(attempt, call);
+    const earlier = attempt.submissions.get(submission.id)?.submission;
     if (earlier !== undefined) {
       // New code may submit the same key elsewhere than the step that stored it: that is still one job.
       if (call.restored || attempt.restored?.delete(earlier.id)) return earlier;
@@ -199,13 +198,15 @@ export class Submissions {
     if (attempt.actors > SUBMITTED_ACTORS_MAX || attempt.bytes > SUBMITTED_BYTES_MAX) { // (executor.SU3)
       throw new SubmissionRefused(TOO_MANY_SUBMITTED);
     }
+    const { step, number = attempt.calls } = call;
+    attempt.submissions.set(submission.id, { submission, ...step ? { step } : { number } });
     return submission;
   }
 }
 
 /** The record of an attempt that has submitted nothing yet. */
 function noSubmissions(
-  { key, submitter, trace, metadata }: AttemptOrder,
+  { key, submitter, trace, metadata, steps }: AttemptOrder,
   permissions: PermissionSet | null,
 ): AttemptSubmissions {
   return {
@@ -213,6 +214,7 @@ function noSubmissions(
     submitter,
     metadata,
     permissions,
+    steps,
     calls: 0,
     actors: 0,
     bytes: 0,
@@ -229,7 +231,7 @@ function refusalOf(error: unknown, job = "child"): NonNullable<WaitAnswer["refus
 }
 
 function endOf(
-  { submissions, refusal }: AttemptSubmissions,
+  { submissions, steps, refusal }: AttemptSubmissions,
   outcome: AttemptOutcome,
 ): AttemptOutcome {
   if (outcome.kind === "error" && refusal?.retryable && outcome.error.name === refusal.name) {
@@ -241,5 +243,6 @@ function endOf(
     return { kind: "error", error: { name, message: cut(message) }, retryable };
   }
   if (submissions.size === 0) return outcome;
-  return { ...outcome, submissions: [...submissions.values()] };
+  const calls = inSubmitOrder([...submissions.values()], steps.flatMap((step) => step[3] ?? []));
+  return { ...outcome, submissions: calls.map(({ submission }) => submission) };
 }

@@ -164,10 +164,12 @@ const DEPTH_RULE = `must be nested at most ${JSON_DEPTH_MAX} levels deep`;
 const stepName = z.string().min(1).max(200);
 const result = jsonText(VALUE_BYTES_MAX);
 
+const placeInStep = z.tuple([stepName, counter(1), counter(1)]);
+
 const callSchema = z.strictObject({
   request: jsonText(SUBMIT_REQUEST_CHARS_MAX),
   payload: jsonText(VALUE_BYTES_MAX),
-  step: z.tuple([stepName, counter(1), counter(1)]).optional(),
+  step: placeInStep.optional(),
   number: counter(1).optional(),
   restored: z.boolean().optional(),
 }).refine(({ step, number }) => (step === undefined) !== (number === undefined), {
@@ -325,6 +327,7 @@ const reportSchema = z.discriminatedUnion(
       turn: counter(1),
       result,
       submitted: z.array(callSchema).optional(),
+      submitOrder: z.array(z.union([counter(1), placeInStep])).optional(),
       inner: z.array(z.tuple([stepName, counter(1)])).optional(),
       ...orderShape,
       status: jsonText(STATUS_CHARS_MAX).optional(),
@@ -596,6 +599,7 @@ export function readReport(
       }
       const marks = given({
         position,
+        submitOrder: report.submitOrder,
         nested: report.nested || undefined,
         after: report.after,
         outer: report.outer,

@@ -213,8 +213,9 @@ function workAnswerer({ workers, clock, lifecycle, valueBytesMax }: WorkerRouteP
       },
     ).then((answer) => {
       stopWatching();
+      const takesSubmitOrder = workers.takesSubmitOrder || undefined;
       return {
-        attempts: answer.attempts.map(attemptView),
+        attempts: answer.attempts.map((attempt) => ({ ...attemptView(attempt), takesSubmitOrder })),
         verdicts: refusals ? withRefusals(answer.verdicts, refusals) : answer.verdicts,
         stop: answer.stop,
         heartbeatMs: heartbeatMsOf(worker.leaseMs),

@@ -23,6 +23,7 @@ const stepSchema = z.object({
     number: z.int().optional(),
     restored: z.literal(true),
   })).optional(),
+  submitOrder: z.array(z.union([z.int(), z.array(z.union([z.string(), z.int()]))])).optional(),
   inner: z.array(z.array(z.union([z.string(), z.int()]))).optional(),
   status: jsonText.optional(),
   nested: z.literal(true).optional(),
@@ -75,6 +76,9 @@ export const workAnswerSchema = z.object({
     steps: z.array(stepSchema).optional(),
     begun: z.array(z.object(useShape)).optional(),
     stepKeys: z.array(z.object({ ...useShape, idempotencyKey: z.string() })).optional(),
+    takesSubmitOrder: z.literal(true).optional().meta({
+      description: "Every node accepts `submitOrder` in `step` reports.",
+    }),
     restoresStatus: z.literal(true).optional(),
     initialStatus: z.string().optional(),
     padding: z.string().optional().meta({ description: "Ignore it: it only tests the link." }),
@@ -152,9 +156,10 @@ function stepView([name, result, turn = 1, effects]: KeptStep) {
       restored: true as const,
     }));
   const { inner, nested, status, try: tries, error, retryable, backoffMs, again } = effects ?? {};
+  const submitOrder = effects?.submitOrder;
   const failure = { error, retryable, backoffMs, again };
   const marks = { nested, status, try: tries, emitted: effects?.emitted };
-  return { name, turn, result, submitted, inner, ...marks, ...failure };
+  return { name, turn, result, submitted, submitOrder, inner, ...marks, ...failure };
 }
 
 const workerSchema = z.object({

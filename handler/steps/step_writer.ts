@@ -11,6 +11,8 @@ import { decideRetry } from "../../actors/job/backoff.ts";
 import { read } from "../attempt/error_report.ts";
 import { failureOf } from "../attempt/failure.ts";
 import { marksOf } from "../attempt/retry_classes.ts";
+import type { CallPlace } from "../../actors/job/submitting/submit_call.ts";
+import { withSubmitOrder } from "../../actors/job/submitting/submit_order.ts";
 import type { DeliveryQueue } from "../waits/delivery_queue.ts";
 import { storedReportOf } from "./error_copies.ts";
 import { StepRefusedError, type StepRetry } from "./options.ts";
@@ -30,12 +32,19 @@ export class StepWriter {
   readonly #parts: StepParts;
   readonly #history: StepHistory;
   readonly #deliveries: DeliveryQueue;
+  readonly #places: readonly CallPlace[];
   #unstored: UnstoredError[] = [];
 
-  constructor(parts: StepParts, history: StepHistory, deliveries: DeliveryQueue) {
+  constructor(parts: StepParts, { history, deliveries, places }: {
+    readonly history: StepHistory;
+    readonly deliveries: DeliveryQueue;
+    /** Of the attempt's calls of `ctx.submit`. It grows with them. */
+    readonly places: readonly CallPlace[];
+  }) {
     this.#parts = parts;
     this.#history = history;
     this.#deliveries = deliveries;
+    this.#places = places;
   }
 
   get hasErrorsToStore(): boolean {
@@ -56,7 +65,7 @@ export class StepWriter {
     for (const [earlier, { scope, thrown, position }] of unstored.entries()) {
       const retryable = read(thrown.error, "retryable") !== false;
       const effects = {
-        ...await scope.effects(),
+        ...withSubmitOrder(await scope.effects(), this.#places),
         ...(retryable && { retryable }),
         error: storedReportOf(thrown.error, this.#parts.retry),
         position: position + earlier,
@@ -83,7 +92,7 @@ export class StepWriter {
     const effects = isPlain && !nested && !emitted
       ? { submitted: [], inner: [], ...scope.record }
       : {
-        ...await scope.effects(),
+        ...withSubmitOrder(await scope.effects(), this.#places),
         ...failure,
         ...(nested && { nested }),
         ...(emitted && { emitted }),

@@ -17,7 +17,12 @@
  * @module
  */
 import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
-import type { JobRequestCall, SubmitCall } from "../../actors/job/submitting/submit_call.ts";
+import type {
+  CallPlace,
+  JobRequestCall,
+  SubmitCall,
+} from "../../actors/job/submitting/submit_call.ts";
+import { placeOf } from "../../actors/job/submitting/submit_order.ts";
 import type { StepOptions } from "../define.ts";
 import { type KeptStep } from "../../actors/job/attempt/attempt.ts";
 import type { CallOrder, StepUse } from "../../actors/job/attempt/step_starts.ts";
@@ -91,6 +96,8 @@ export class Steps {
   #running: RunningSteps | undefined;
   /** Counts the calls of `ctx.submit` outside of steps. */
   #calls = 0;
+  /** Of all its calls of `ctx.submit`, in their order. */
+  readonly #places: CallPlace[] = [];
 
   constructor(kept: Iterable<KeptStep>, parts: StepParts) {
     const { ended = [], resumeAt } = parts.waits ?? {};
@@ -136,7 +143,11 @@ export class Steps {
   }
 
   get writer(): StepWriter {
-    return this.#writer ??= new StepWriter(this.#parts, this.#history, this.deliveries);
+    return this.#writer ??= new StepWriter(this.#parts, {
+      history: this.#history,
+      deliveries: this.deliveries,
+      places: this.#places,
+    });
   }
 
   /** Tells whether a step outside of others may begin. */
@@ -224,6 +235,7 @@ export class Steps {
     }
     const call = asked.kind === "unfit" ? asked : this.#placed(asked, scope);
     if (call instanceof ReplayMismatchError) return this.#hold(call);
+    if (call.kind === "submit") this.#places.push(placeOf(call));
     const accepted = this.#parts.submit(call);
     scope?.submitted.push({ call, accepted });
     return accepted;

@@ -13,6 +13,7 @@
 import type { DedupRule } from "../../actors/unique/spec.ts";
 import {
   type CallOrigin,
+  type CallPlace,
   type JobRequestCall,
   type ReadSubmission,
   SIGNAL_FROM_JOB_RULE,
@@ -21,7 +22,7 @@ import {
 import { isItem } from "../../actors/job/collect/list.ts";
 import { errorsOfItem } from "../../gateway/jobs/collect_request.ts";
 import { companionId, submittedId } from "../../actors/job/submitting/ids.ts";
-import { type Place, submittedName } from "../../actors/job/submitting/names_driver.ts";
+import { submittedName } from "../../actors/job/submitting/names_driver.ts";
 import { traitsOf } from "../../actors/job/submitting/pairing.ts";
 import type { Submission } from "../../actors/job/submitting/submission.ts";
 import type { QuotaCheck } from "../../actors/job/quota/quota_counter.ts";
@@ -171,7 +172,7 @@ function naming(
   { origin, queue, place }: {
     readonly origin: Origin;
     readonly queue: string;
-    readonly place: Place;
+    readonly place: CallPlace;
   },
 ): Pick<Submission, "id" | "relay"> {
   const name = submittedName(origin.jobId, origin.submitter, key ?? place);

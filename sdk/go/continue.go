@@ -23,7 +23,7 @@ func ContinueAsNew(payload any) error {
 
 // successfulEnd completes the job, or continues it if next isn't nil.
 func (a *attempt) successfulEnd(result string, next *continuation, calls []any) reportBody {
-	calls = append(a.restoredCalls(), calls...)
+	calls = a.inSubmitOrder(append(a.restoredCalls(), calls...))
 	unread := a.unreadSignals()
 	if next != nil {
 		return reportBody{Kind: "continued", Payload: next.payload, Submitted: calls, Unread: unread}

@@ -51,36 +51,37 @@ type workAnswer struct {
 
 // assignment is an attempt as a node hands it out.
 type assignment struct {
-	Token           string            `json:"token"`
-	JobID           string            `json:"jobId"`
-	Name            string            `json:"name"`
-	Queue           string            `json:"queue"`
-	Payload         string            `json:"payload"`
-	IsList          bool              `json:"isList"` // the payload is a list of items
-	Attempt         int               `json:"attempt"`
-	MaxAttempts     int               `json:"maxAttempts"`
-	IdempotencyKey  string            `json:"idempotencyKey"`
-	Fence           int64             `json:"fence"`
-	ScheduledForMs  int64             `json:"scheduledForMs"`
-	TimeoutMs       int64             `json:"timeoutMs"`
-	CancelInMs      int64             `json:"cancelInMs"`        // the time that its SLA.CancelAfter leaves it; 0 without one
-	MayRestart      bool              `json:"mayRestartTimeout"` // the node lets the result of a step restart the timeout
-	Checkpoint      string            `json:"checkpoint"`
-	CheckpointFinal bool              `json:"checkpointFinal"` // set by a handler that wasn't strict; the note is then an earlier checkpoint's
-	CheckpointNote  string            `json:"checkpointNote"`
-	Revision        int               `json:"revision"`
-	Steps           []storedStep      `json:"steps"`
-	Waits           *storedWaits      `json:"waits"`
-	Parents         string            `json:"parents"`
-	Traceparent     string            `json:"traceparent"`
-	ConcurrencyKey  string            `json:"concurrencyKey"`
-	Tags            []string          `json:"tags"`
-	Metadata        map[string]string `json:"metadata"`
-	CreatedAtMs     int64             `json:"createdAtMs"` // 0: ScheduledForMs
-	Begun           []stepUse         `json:"begun"`       // in an earlier attempt; some may be stored since
-	StepKeys        []keptKey         `json:"stepKeys"`
-	RestoresStatus  bool              `json:"restoresStatus"`
-	InitialStatus   string            `json:"initialStatus"`
+	Token            string            `json:"token"`
+	JobID            string            `json:"jobId"`
+	Name             string            `json:"name"`
+	Queue            string            `json:"queue"`
+	Payload          string            `json:"payload"`
+	IsList           bool              `json:"isList"` // the payload is a list of items
+	Attempt          int               `json:"attempt"`
+	MaxAttempts      int               `json:"maxAttempts"`
+	IdempotencyKey   string            `json:"idempotencyKey"`
+	Fence            int64             `json:"fence"`
+	ScheduledForMs   int64             `json:"scheduledForMs"`
+	TimeoutMs        int64             `json:"timeoutMs"`
+	CancelInMs       int64             `json:"cancelInMs"`        // the time that its SLA.CancelAfter leaves it; 0 without one
+	MayRestart       bool              `json:"mayRestartTimeout"` // the node lets the result of a step restart the timeout
+	Checkpoint       string            `json:"checkpoint"`
+	CheckpointFinal  bool              `json:"checkpointFinal"` // set by a handler that wasn't strict; the note is then an earlier checkpoint's
+	CheckpointNote   string            `json:"checkpointNote"`
+	Revision         int               `json:"revision"`
+	Steps            []storedStep      `json:"steps"`
+	Waits            *storedWaits      `json:"waits"`
+	Parents          string            `json:"parents"`
+	Traceparent      string            `json:"traceparent"`
+	ConcurrencyKey   string            `json:"concurrencyKey"`
+	Tags             []string          `json:"tags"`
+	Metadata         map[string]string `json:"metadata"`
+	CreatedAtMs      int64             `json:"createdAtMs"` // 0: ScheduledForMs
+	Begun            []stepUse         `json:"begun"`       // in an earlier attempt; some may be stored since
+	StepKeys         []keptKey         `json:"stepKeys"`
+	TakesSubmitOrder bool              `json:"takesSubmitOrder"`
+	RestoresStatus   bool              `json:"restoresStatus"`
+	InitialStatus    string            `json:"initialStatus"`
 }
 
 type stepUse struct {
@@ -112,19 +113,20 @@ type begunError struct {
 
 // storedStep is one try of a step.
 type storedStep struct {
-	Name      string       `json:"name"`
-	Turn      int          `json:"turn"`
-	Result    string       `json:"result"`
-	Submitted []*call      `json:"submitted"`
-	Inner     []stepKey    `json:"inner"`
-	Nested    bool         `json:"nested"`
-	Error     *ErrorReport `json:"error"`
-	Try       int          `json:"try"`
-	Retryable bool         `json:"retryable"`
-	BackoffMs *int64       `json:"backoffMs"`
-	Again     bool         `json:"again"`
-	Status    string       `json:"status"`
-	Emitted   int          `json:"emitted"`
+	Name        string       `json:"name"`
+	Turn        int          `json:"turn"`
+	Result      string       `json:"result"`
+	Submitted   []*call      `json:"submitted"`
+	SubmitOrder []any        `json:"submitOrder"`
+	Inner       []stepKey    `json:"inner"`
+	Nested      bool         `json:"nested"`
+	Error       *ErrorReport `json:"error"`
+	Try         int          `json:"try"`
+	Retryable   bool         `json:"retryable"`
+	BackoffMs   *int64       `json:"backoffMs"`
+	Again       bool         `json:"again"`
+	Status      string       `json:"status"`
+	Emitted     int          `json:"emitted"`
 
 	position    int
 	backoffTurn int // the turn of the wait that follows it
@@ -263,6 +265,7 @@ type reportBody struct {
 	Turn         int           `json:"turn,omitempty"`
 	Result       string        `json:"result,omitempty"`
 	Submitted    []any         `json:"submitted,omitempty"`
+	SubmitOrder  []any         `json:"submitOrder,omitempty"`
 	Inner        []stepKey     `json:"inner,omitempty"`
 	Nested       bool          `json:"nested,omitempty"`
 	Dropped      bool          `json:"dropped,omitempty"`

@@ -330,7 +330,7 @@ func (a *attempt) stepReport(step *runningStep, body reportBody) (_ reportBody, 
 	submissions := step.submissions
 	body.Kind, body.Name, body.Turn, body.Try, body.Inner = "step", step.name, step.turn, step.reportedTry(), slices.Clone(step.inner)
 	body.setOrder(step.order)
-	body.Status = step.status
+	body.Status, body.SubmitOrder = step.status, a.submitOrder(step)
 	a.mu.Unlock()
 	body.Nested = step.from.inStep
 	body.Submitted, err = a.acceptedCalls(submissions)

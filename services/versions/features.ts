@@ -21,6 +21,8 @@ export interface Feature {
   };
 }
 
-export const FEATURES = {} as const satisfies Record<string, Feature>;
+export const FEATURES = {
+  submitOrder: { title: "the order of submissions in the step reports of workers" },
+} as const satisfies Record<string, Feature>;
 
 export type FeatureName = keyof typeof FEATURES;

@@ -34,6 +34,7 @@ import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
 import { SMALL_BYTES } from "../../runtime/memory/budget.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { Refused } from "../refused.ts";
+import type { VersionGate } from "../versions/version_gate.ts";
 import { ReportRouter } from "./report_router.ts";
 import { TimedPoll } from "./timed_poll.ts";
 
@@ -121,6 +122,8 @@ export interface WorkerServiceDeps {
   readonly workers: RemoteWorkers;
   /** Tells whether nobody runs jobs of this name in this queue. */
   readonly isMissing: (name: string, queue: string) => boolean;
+  /** Absent: all nodes have this version. */
+  readonly versions?: VersionGate;
 }
 
 export class WorkerService {
@@ -135,6 +138,11 @@ export class WorkerService {
   /** Leads from declarations to their digests, and back. */
   get digests(): Pick<WorkerRegistry, "digestOf" | "declaration"> {
     return this.#deps.workers.registry;
+  }
+
+  /** Tells whether workers may send `submitOrder`. Their reports can reach any node. */
+  get takesSubmitOrder(): boolean {
+    return this.#deps.versions?.allows("submitOrder") ?? true;
   }
 
   isConnected({ id, key }: WorkerInfo): boolean {

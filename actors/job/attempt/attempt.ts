@@ -6,7 +6,7 @@
 import type { JournalLine } from "../../../runtime/store/port.ts";
 import { type NamedTexts, QUEUE_DEFAULT } from "../spec.ts";
 import type { Submission, SubmissionScope } from "../submitting/submission.ts";
-import type { JobRequestCall } from "../submitting/submit_call.ts";
+import type { CallPlace, JobRequestCall } from "../submitting/submit_call.ts";
 import type { ErrorReport } from "./error.ts";
 import type { BegunReport, CallOrder, StepTimes, StepUse } from "./step_starts.ts";
 import type {
@@ -65,6 +65,8 @@ export interface AttemptNews {
 export interface StepEffects extends CallOrder {
   /** Its calls of `ctx.submit`, except those that its completed inner steps have stored. */
   readonly submitted: readonly JobRequestCall[];
+  /** The places of all calls that its attempt had made (submit_order.ts); absent: those of `submitted`. */
+  readonly submitOrder?: readonly CallPlace[] | undefined;
   /** The steps that were used inside it, at any depth. */
   readonly inner: readonly (readonly [name: string, turn: number])[];
   /** It was used inside another step, which may not be stored yet. */

@@ -4,19 +4,16 @@
  */
 import { sha256 } from "../../../runtime/builtin_module_driver.ts";
 import type { SubmissionScope } from "./submission.ts";
-import type { JobRequestCall } from "./submit_call.ts";
+import type { CallPlace } from "./submit_call.ts";
 
 /** Hex digits of a submission's name: two of one shard never have the same. */
 const NAME_CHARS = 20;
-
-/** Calls in a step are numbered within it, so that skipping the step changes no other id. */
-export type Place = NonNullable<JobRequestCall["step"]> | number;
 
 /** The name of what the job `jobId` submits with this key, or else at this place. */
 export function submittedName(
   jobId: string,
   scope: Pick<SubmissionScope, "series" | "stepSeries">,
-  keyOrPlace: string | Place,
+  keyOrPlace: string | CallPlace,
 ): string {
   const [name, turn] = typeof keyOrPlace === "object" ? keyOrPlace : [];
   const own = scope.stepSeries?.find((step) => step.name === name && step.turn === turn);

@@ -22,8 +22,6 @@ export interface Submission extends FlowJobPlan {
   readonly traits?: Traits;
   readonly place?: string;
   readonly hasNewKey?: true;
-  /** A step of this attempt has made the call, or one that an earlier attempt has stored; absent: no step. */
-  readonly step?: "new" | "stored";
   /** The span that it is submitted in; absent: it is that of the submitting job. */
   readonly trace?: JobTrace;
   /** As a child or an undo, it can get its parent's priority (place.KP5). */

@@ -20,6 +20,9 @@ export interface JobRequestCall {
   readonly restored?: true;
 }
 
+/** What tells a call from the others of its job. Calls in a step are numbered within it, so that skipping it changes no other. */
+export type CallPlace = NonNullable<JobRequestCall["step"]> | number;
+
 /** A call, or why its arguments can't be written as JSON. */
 export type SubmitCall = JobRequestCall | { readonly kind: "unfit"; readonly problem: string };
 

@@ -13,6 +13,7 @@ import {
   SubmissionRefused,
   type SubmitCall,
 } from "../../../actors/job/submitting/submit_call.ts";
+import { inSubmitOrder } from "../../../actors/job/submitting/submit_order.ts";
 import type { WaitAnswer, WaitRequest } from "../../../actors/job/attempt/waits.ts";
 import type { AttemptNews, AttemptOutcome, KeptStep } from "../../../actors/job/attempt/attempt.ts";
 import type { PauseScope } from "../../../actors/job/attempt/postponement.ts";
@@ -236,7 +237,8 @@ export class Attempts {
   #storeStep(token: string, step: Step): Promise<void> {
     const attempt = this.#held.get(token)?.call.attempt;
     if (attempt !== undefined) this.#parts.events.stepFailed(attempt, step);
-    return this.#store(token, { kind: "step", ...step });
+    const submitOrder = attempt?.takesSubmitOrder && step.submitOrder;
+    return this.#store(token, { kind: "step", ...step, submitOrder });
   }
 
   async #store(token: string, report: Report): Promise<void> {
@@ -284,7 +286,8 @@ export class Attempts {
     const { submissions } = attempt;
     if (submissions === undefined) return this.#sendEnd(attempt, endOf(outcome));
     void Promise.allSettled(submissions.verdicts).then(() => {
-      const { refusal, calls } = submissions;
+      const { refusal } = submissions;
+      const calls = inSubmitOrder(submissions.calls, attempt.call.attempt.steps ?? []);
       const isRefused = refusal !== undefined &&
         (outcome.kind === "ok" || isWaiting); // (worker.A1)
       this.#sendEnd(attempt, endOf(isRefused ? failureOf(refusal) : outcome, calls));

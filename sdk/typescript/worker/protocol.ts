@@ -75,6 +75,7 @@ export interface Attempt {
   readonly steps?: readonly Step[];
   readonly begun?: readonly StepUse[];
   readonly stepKeys?: readonly StepKey[];
+  readonly takesSubmitOrder?: true;
   readonly restoresStatus?: true | undefined;
   readonly initialStatus?: string | undefined;
   readonly concurrencyKey?: string;

@@ -125,6 +125,8 @@ class Step:
     """The last one that was set inside it."""
     own_calls: int = 0
     calls: list[dict[str, Any]] = field(default_factory=list)
+    submit_order: list[object] = field(default_factory=list)
+    """The places of the attempt's calls up to its last one, if the nodes take them."""
     verdicts: list[Future[Verdict]] = field(default_factory=list)
     inner: list[tuple[str, int]] = field(default_factory=list)
 
@@ -167,8 +169,15 @@ class Step:
         fields = {"kind": "step", **self.identity, "result": result, **self.order}
         if self.order and self.status is not None:
             fields["status"] = self.status
+        if self.calls and self.submit_order not in ([], list(map(place_of, self.calls))):
+            fields["submitOrder"] = self.submit_order
         lists: dict[str, list[Any]] = {"submitted": self.calls, "inner": self.inner}
         return fields | {name: list(items) for name, items in lists.items() if items}
+
+
+def place_of(call: Mapping[str, Any]) -> object:
+    """What tells a call of `ctx.submit` from the others of its job, in every attempt."""
+    return call.get("step", call.get("number"))
 
 
 class StepHistory:

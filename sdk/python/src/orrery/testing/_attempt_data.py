@@ -42,6 +42,7 @@ def attempt_data(job: StoredJob, handler: Handler[Any, Any], defaults: Defaults)
         "createdAtMs": job.created_ms,
         "revision": REVISION,
         "valueBytesMax": BYTES_MAX,
+        "takesSubmitOrder": True,
         **{
             name: job.request[name]
             for name in (*OF_CALLER, "concurrencyKey", "tags")

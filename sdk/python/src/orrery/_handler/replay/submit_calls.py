@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Mapping
 from concurrent.futures import Future
 from typing import Any, Protocol
@@ -12,7 +13,7 @@ from ..._protocol.outbox import Verdict
 from ..._protocol.trace_context import untraced
 from ..._upgrades import HELD_WORKFLOWS_PAGE
 from ..._values.json_text import to_text
-from ..step_history import Step, StepHistory, current_step
+from ..step_history import Step, StepHistory, current_step, place_of
 from .attempt_state import AttemptState
 from .checkpoints import Checkpoints
 from .guard import ReplayGuard
@@ -41,8 +42,13 @@ class SubmitCalls:
         self._outside_steps = 0
 
     def with_restored(self, history: StepHistory) -> list[Call]:
-        """Those that earlier attempts have stored, and then its own."""
-        return self._stored.calls + history.submitted + self._calls
+        """Its own and those that earlier attempts have stored, as they were first made."""
+        ranks: dict[str, int] = {}
+        for line in history.tries:
+            for place in line.get("submitOrder") or map(place_of, line.get("submitted", ())):
+                ranks.setdefault(json.dumps(place), len(ranks))
+        calls = self._stored.calls + history.submitted + self._calls
+        return sorted(calls, key=lambda call: ranks.get(json.dumps(place_of(call)), len(ranks)))
 
     def send(self, job: object, request: Mapping[str, Any], payload: object) -> Future[Verdict]:
         attempt, step = self._attempt, current_step.get()
@@ -73,6 +79,10 @@ class SubmitCalls:
             if step is not None:
                 step.calls.append(call)
                 step.verdicts.append(verdict)
+                if attempt.data.get("takesSubmitOrder"):
+                    # If the step fails, the one around it stores its calls.
+                    for one in step.outwards():
+                        one.submit_order = [place_of(made) for made in self._calls]
         return verdict
 
     def take_back(self, calls: list[Call]) -> None:
@@ -108,7 +118,7 @@ class SubmitCalls:
                 f" checkpoint. If it is another one, accept the change. See {HELD_WORKFLOWS_PAGE}"
             )
             attempt.enforce(message, step, change)
-        while stored.is_in_place_of_one(call):
+        while stored.is_inplace_of_one(call):
             call |= self._next_place(step)
 
     def _next_place(self, step: Step | None) -> Call:
