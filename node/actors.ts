@@ -10,6 +10,7 @@ import type { FeatureNode } from "../actors/feature.ts";
 import { type FeatureParts, installFeatures } from "../actors/features.ts";
 import type { ActorHost } from "../actors/host_driver.ts";
 import { jobBehaviour } from "../actors/job/behaviour.ts";
+import { listKeyHash } from "../actors/job/collect/receipts_driver.ts";
 import { JOB_KIND, laneOf } from "../actors/job/codec.ts";
 import { TieBreaker } from "../actors/job/tie_breaker.ts";
 import type { JobTerms } from "../actors/job/terms.ts";
@@ -140,6 +141,7 @@ export function hostActors(options: ActorsOptions): NodeActors {
     events,
     isOrdered: options.isOrdered,
     keyRules: options.keyRules,
+    listKeyOf: listKeyHash,
     tieBreaker: new TieBreaker(),
     beginTrace: options.beginTrace,
     failsOnMismatch: options.failsOnMismatch,

@@ -8,7 +8,7 @@
  * @module
  */
 import type { ReducerContext } from "../../runtime/actor/behaviour.ts";
-import { orderBesideRelays } from "../order/beside_relays.ts";
+import { reservePlaces } from "../order/reservations.ts";
 import { awaitTurn, holdNewJobs, joinOrLeaveKey, noteMissingPlace } from "../order/turns.ts";
 import { dropEarlierRun, endHold, tellRelatives } from "./aftermath.ts";
 import { settleList } from "./collect/additions.ts";
@@ -69,10 +69,9 @@ const STAGES: readonly Stage[] = [
   joinOrLeaveKey,
   // This follows `joinOrLeaveKey`, which decides whether the job is held.
   releaseChildren,
-  // A new job needs its key from `passOnKey` to take a place.
+  // For these two, a new job needs its key from `passOnKey`. The second has the places of the first join.
+  reservePlaces,
   holdNewJobs,
-  // This needs the tickets from `holdNewJobs`.
-  orderBesideRelays,
   // This follows all stages that make a job's draft anew.
   lendPlace,
   wakeInPlace,

@@ -3,6 +3,7 @@
  * @module
  */
 import type { ActorId } from "../../runtime/ids.ts";
+import type { ReservationTerms } from "../order/reservations.ts";
 import type { DeclaredCancelAfter } from "./deadlines/declared_deadline.ts";
 import type { RequiredKeyTerms } from "./collect/required_key.ts";
 import type { EndTerms } from "./ending.ts";
@@ -13,7 +14,7 @@ import type { StartTerms } from "./start.ts";
 import type { KeyRules } from "./submitting/inherited_keys.ts";
 import type { IsForWorkers } from "./worker_lanes.ts";
 
-export interface JobTerms extends StartTerms, EndTerms, RequiredKeyTerms {
+export interface JobTerms extends StartTerms, EndTerms, RequiredKeyTerms, ReservationTerms {
   /** The message for a job that is being woken, which says who runs it; undefined: this node does. */
   readonly startOf: (id: ActorId) => StartMessage | undefined;
   readonly isForWorkers: IsForWorkers;

@@ -16,9 +16,15 @@ import { unreachable } from "../../runtime/fault.ts";
 import type { ActorId } from "../../runtime/ids.ts";
 import type { Draft, Snapshot } from "../../runtime/snapshot.ts";
 import { decoded, withFields } from "../../runtime/unreadable.ts";
-import { isListId } from "../job/collect/list_ids.ts";
 import { pageId, ticketOf } from "./ids.ts";
-import { checkedPlaces, draftOfPage, PAGE_PLACES, type Place } from "./page.ts";
+import {
+  checkedPlaces,
+  draftOfPage,
+  isSamePlace,
+  PAGE_PLACES,
+  type PageMark,
+  type Place,
+} from "./page.ts";
 
 /** `Snapshot.kind` of an ordered key. */
 export const ORDERED_KEY_KIND = "order";
@@ -37,8 +43,8 @@ export interface OrderedKeyState {
   readonly nextPage: number;
   /** Part of the ids of its pages; empty before the first. */
   readonly series: string;
-  /** These pages have only the places of collected lists, so an item needn't read them (order.ST2). `to` is not among them. */
-  readonly listPages?: readonly [from: number, to: number];
+  /** The latest reservation in a page whose item has joined an earlier list. No place between the two counts (order.ST2). */
+  readonly merged?: Merger & { readonly place: Place };
   /** The page before `firstPage` has been read, and is still to be deleted. */
   readonly hasSpentPage: boolean;
   /** How many places have been removed. An answer about an earlier place is recognised by it. */
@@ -49,11 +55,17 @@ export interface OrderedKeyState {
   readonly untilMs: number;
 }
 
+/** The list that has taken the item of a reservation, and a mark from before that reservation. */
+export interface Merger {
+  readonly list: ActorId;
+  readonly mark: PageMark;
+}
+
 /** What jobs tell their key. Both may be repeated. */
 export type KeyNews =
   | { readonly join: readonly Place[] }
-  /** The job that had the turn has ended, or has moved to another key. */
-  | { readonly leave: Place };
+  /** The job that had the turn has ended, or has moved to another key. With `into`, the place is a reservation. */
+  | { readonly leave: Place; readonly into?: Merger };
 
 export type OrderedKeyMessage =
   | { readonly kind: "news"; readonly news: readonly KeyNews[] }
@@ -178,6 +190,7 @@ function heard(key: OrderedKeyState, news: readonly KeyNews[], context: ReducerC
   for (const one of news) {
     if ("join" in one) next = { ...next, back: [...next.back, ...one.join] };
     else if (isFirst(next, one.leave)) next = withoutFirst(next);
+    else if (one.into) next = withMerger(next, one.leave, one.into);
   }
   if (next === key) return { state: key, effects: [] };
   const { state, pages } = withPages(refilled(next), context);
@@ -188,8 +201,16 @@ function heard(key: OrderedKeyState, news: readonly KeyNews[], context: ReducerC
   return pages.length === 0 ? step : { ...step, carries: { inserts: pages } };
 }
 
-function isFirst({ front: [first] }: OrderedKeyState, [jobId, ticket]: Place): boolean {
-  return first?.[0] === jobId && first[1] === ticket;
+function isFirst({ front: [first] }: OrderedKeyState, place: Place): boolean {
+  return first !== undefined && isSamePlace(first, place);
+}
+
+/** Drops a reservation that isn't the first place. Pages never change, so one that is in a page is noted instead. */
+function withMerger(key: OrderedKeyState, place: Place, into: Merger): OrderedKeyState {
+  const isOther = (one: Place) => !isSamePlace(one, place);
+  const [front, back] = [key.front.filter(isOther), key.back.filter(isOther)];
+  const isDropped = front.length + back.length < key.front.length + key.back.length;
+  return isDropped ? { ...key, front, back } : { ...key, merged: { ...into, place } };
 }
 
 function withoutFirst(key: OrderedKeyState): OrderedKeyState {
@@ -216,16 +237,7 @@ function withPages(key: OrderedKeyState, { id, nowMs, unique }: ReducerContext) 
       }),
   );
   const back = key.back.slice(count * PAGE_PLACES);
-  const state = { ...key, series, back, nextPage: key.nextPage + count };
-  const last = key.back.slice(0, count * PAGE_PLACES).findLastIndex(([id]) => !isListId(id));
-  const from = last < 0 ? listPagesFrom(key) : key.nextPage + Math.floor(last / PAGE_PLACES) + 1;
-  if (from === state.nextPage) return { state, pages };
-  return { state: { ...state, listPages: [from, state.nextPage] as const }, pages };
-}
-
-/** The page from which on all have only the places of lists. Versions before 0.10.0 add pages without noting that. */
-export function listPagesFrom({ listPages, nextPage }: OrderedKeyState): number {
-  return listPages?.[1] === nextPage ? listPages[0] : nextPage;
+  return { state: { ...key, series, back, nextPage: key.nextPage + count }, pages };
 }
 
 /** Begins the key's task, and sets the time at which it is repeated. */

@@ -2,6 +2,7 @@
  * Ids of the records that keep a key's order, and the tickets of its jobs.
  * @module
  */
+import type { ReducerContext } from "../../runtime/actor/behaviour.ts";
 import { type ActorId, actorId, fnv1a } from "../../runtime/ids.ts";
 
 const ORDER_IDS = /@~(?:order\/|page-|turn-)/;
@@ -25,6 +26,16 @@ export function pageId(key: ActorId, series: string, number: number): ActorId {
 /** The id of an outbox entry in the shard of `owner`. */
 export function entryId(owner: ActorId, ticket: string): ActorId {
   return beside(owner, `turn-${ticket}`);
+}
+
+/** The ticket of the entry with which the new jobs of a commit join their keys. */
+export function ticketOfNewJobs({ unique }: Pick<ReducerContext, "unique">): string {
+  return ticketOf(`${unique} new`);
+}
+
+/** The id of that entry. */
+export function entryOfNewJobs(context: Pick<ReducerContext, "id" | "unique">): ActorId {
+  return entryId(context.id, ticketOfNewJobs(context));
 }
 
 /** The ticket of the entry that tells only that a job has left this place. */

@@ -12,7 +12,9 @@ import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { UnreadableRecord } from "../../runtime/unreadable.ts";
 import { isBlockedBy } from "../job/blockers.ts";
 import { decodeJob } from "../job/codec.ts";
+import { isTold } from "../outbox/outbox.ts";
 import { draftOfOrderedKey, ORDERED_KEY_KIND, type OrderedKeyMessage } from "./behaviour.ts";
+import { ORDER_OUTBOX } from "./outbox.ts";
 import type { Place } from "./page.ts";
 import { keyIdOf } from "./turns.ts";
 
@@ -42,10 +44,23 @@ export async function joinKey(
     if (kind !== "missing") await delay(JOIN_PAUSE_MS, { clock });
     else await system.create({ ...draftOfOrderedKey(key, clock.wallMs()), needsRoom: false });
   }
-  throw new Fault("job.submit", "timeout", { message: "the ordered key could not be reached" });
+  throw unreached();
 }
 
-/** The same for those of these jobs that are held, whatever their keys. */
+/** Resolves when the places of this outbox entry are in their keys (order.RV2). Rejects with `Fault`. */
+export async function awaitJoins({ system, clock }: Deps, entry: ActorId): Promise<void> {
+  const untilMs = clock.wallMs() + JOIN_MS_MAX;
+  for (let pauseMs = 2; !isTold(ORDER_OUTBOX, await system.read(entry)); pauseMs *= 2) {
+    if (clock.wallMs() >= untilMs) throw unreached();
+    await delay(Math.min(pauseMs, JOIN_PAUSE_MS), { clock });
+  }
+}
+
+function unreached(): Fault {
+  return new Fault("job.submit", "timeout", { message: "the ordered key could not be reached" });
+}
+
+/** Joins those of these jobs that are held, whatever their keys. */
 export async function joinKeys(deps: Deps, jobs: readonly Snapshot[]): Promise<void> {
   const places = new Map<ActorId, Place[]>();
   for (const stored of jobs.filter(({ index }) => hasKey(index.lane))) {

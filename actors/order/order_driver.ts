@@ -11,7 +11,7 @@ import { reportIfBug } from "../../runtime/caught_bug.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { ActorId } from "../../runtime/ids.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
-import { JOB_KIND } from "../job/codec.ts";
+import { isOver, JOB_KIND } from "../job/codec.ts";
 import type { JobEvent, JobSubscriber } from "../job/events.ts";
 import type { JobMessage, JobReply } from "../job/messages.ts";
 import type { MessageOutcome } from "../../runtime/actor/envelope.ts";
@@ -41,6 +41,8 @@ export interface OrderSystem {
 /** Second calls are made together, so often, ms. They come after `WATCHED_MS`, and before the key repeats its task. */
 const TICK_MS = 250;
 const TICKS_TO_SECOND_CALL = WATCHED_MS / TICK_MS + 1;
+/** The pauses between looks at a relay double, ms. Together they end before the key repeats its task. */
+const RELAY_PAUSE_MS = { first: 5, last: 640 } as const;
 
 type Call = Extract<OrderedKeyTask, { readonly kind: "call" }>;
 
@@ -53,7 +55,7 @@ export class OrderDriver implements JobSubscriber {
 
   perform(task: OrderedKeyTask, key: ActorId): void {
     this.#dropSecondCall(key);
-    if (task.kind === "call") return this.#call(task, key);
+    if (task.kind === "call") return this.#callAfterRelay(task, key);
     const { page } = task;
     if (task.kind === "read-page") {
       // A page is missing only if an operator has deleted it as unreadable.
@@ -89,6 +91,17 @@ export class OrderDriver implements JobSubscriber {
       const entry = { kind: ORDER_OUTBOX.kind, id: entryId(id, leavingTicket(id, ticket)) };
       if (isAnswer(got)) this.#send(entry, { kind: "told" } satisfies OutboxMessage);
     });
+  }
+
+  /** The job of a reservation exists once its relay has ended, or never. If that takes long, the key repeats its task. */
+  #callAfterRelay(call: Call, key: ActorId, pauseMs: number = RELAY_PAUSE_MS.first): void {
+    const [, , relay] = call.place;
+    if (relay === undefined) return this.#call(call, key);
+    this.system.read(relay).then((found) => {
+      if (isOver(found)) return this.#call(call, key);
+      if (pauseMs > RELAY_PAUSE_MS.last) return;
+      this.clock.after(pauseMs, () => this.#callAfterRelay(call, key, 2 * pauseMs));
+    }).catch(reportIfBug);
   }
 
   #call(call: Call, key: ActorId): void {

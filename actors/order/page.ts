@@ -13,7 +13,17 @@ export const PAGE_KIND = "order-page";
 export const PAGE_PLACES = 64;
 
 /** A job's place in the order of its key. It counts only while the job has this ticket. */
-export type Place = readonly [jobId: ActorId, ticket: string];
+export type Place = readonly [jobId: ActorId, ticket: string, relay?: ActorId];
+
+/** The place of a job that a relay is to make (reservations.ts). */
+export type Reservation = readonly [jobId: ActorId, ticket: string, relay: ActorId];
+
+/** How far a key's pages had come at some moment. Whatever joins later is in none before `nextPage`. */
+export type PageMark = readonly [series: string, nextPage: number];
+
+export function isSamePlace(one: Place, other: Place): boolean {
+  return one[0] === other[0] && one[1] === other[1];
+}
 
 export interface PageState {
   readonly places: readonly Place[];

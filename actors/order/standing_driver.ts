@@ -1,93 +1,126 @@
 /**
- * Standing: finds out what has joined an ordered key after a certain list: nothing, only other lists, or a plain job.
+ * Standing: finds out whether anything has joined an ordered key after a certain list.
  *
  * Intuition: a job may join twice, so the key's last place doesn't tell. It takes the job's first place, and a mark from
- * before the job was created says in which pages that can be.
+ * before that place says in which pages it can be.
  *
- * Invariants: order.ST1. A list counts as followed by a plain job if one that still waits had joined after it when the
- * call began, and also in doubt. order.ST2. The cost doesn't grow with the key's backlog.
+ * Invariants: order.ST1. A list counts as followed if a job or a relay that still waits had joined after it when the
+ * call began, and also in doubt. order.ST2. The cost doesn't grow with the backlog before the list.
  * @module
  */
 import type { ActorId } from "../../runtime/ids.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { ifReadable } from "../../runtime/unreadable.ts";
-import { decodeJob, JOB_KIND } from "../job/codec.ts";
-import { isListId } from "../job/collect/list_ids.ts";
-import { decodeOrderedKey, listPagesFrom, type OrderedKeyState } from "./behaviour.ts";
+import { decodeJob, isOver, JOB_KIND } from "../job/codec.ts";
+import { decodeOrderedKey, type OrderedKeyState } from "./behaviour.ts";
 import { pageId } from "./ids.ts";
-import { decodePage, type Place } from "./page.ts";
+import { decodePage, isSamePlace, type PageMark, type Place, type Reservation } from "./page.ts";
 
-/** The most pages and later jobs that are read (order.ST2). */
+/** The most pages and later places that are read (order.ST2). */
 const PAGES_MAX = 4;
-const LATER_JOBS_MAX = 16;
+const LATER_PLACES_MAX = 16;
+/** A reservation is looked for in pages that seem older than it by so much, ms, because clocks differ. */
+const SKEW_MS_MAX = 60_000;
 
 type System = Pick<ActorSystem, "read" | "readAll">;
 
-/** How far a key's pages had come at some moment. Whatever joins later is in none before `nextPage`. */
-export type PageMark = readonly [series: string, nextPage: number];
-
-/** "absent": it has no place, or not yet. */
-export type Standing = "last" | "absent" | "followed-by-lists" | "followed-by-job";
-
-/** The key's mark now; undefined: it has had no pages. Rejects with `Fault`. */
-export async function readPageMark(system: System, key: ActorId): Promise<PageMark | undefined> {
-  const state = await readKey(system, key);
-  return state?.series ? [state.series, state.nextPage] : undefined;
+/** A reservation that is in its key, and the time of the commit that made it, ms. */
+export interface Reserved {
+  readonly place: Reservation;
+  readonly atMs: number;
 }
 
-/** (order.ST1) `since` is the key's mark from before the job was created. Rejects with `Fault`. */
+/** "absent": it has no place, or not yet. "last": nothing follows it before the reservation, if any, which `mark` leads to. */
+export type Standing =
+  | { readonly kind: "absent" | "followed" }
+  | { readonly kind: "last"; readonly mark: PageMark };
+
+const FOLLOWED = { kind: "followed" } as const;
+
+/** The key's mark now, or from before this reservation; undefined: it had no pages. Rejects with `Fault`. */
+export async function readPageMark(
+  system: System,
+  key: ActorId,
+  reserved?: Reserved,
+): Promise<PageMark | undefined> {
+  const state = await readKey(system, key);
+  if (!state?.series) return undefined;
+  const page = reserved ? await firstPageOf(system, { key, state }, reserved) : state.nextPage;
+  return [state.series, page];
+}
+
+/** (order.ST1) `since` is the key's mark from before the list's place. Rejects with `Fault`. */
 export async function readStanding(
   system: System,
-  { key, jobId, since }: {
+  { key, jobId, since, reserved }: {
     readonly key: ActorId;
     readonly jobId: ActorId;
     readonly since: PageMark | undefined;
+    /** That of the item which is to join the list; absent: the item comes last. */
+    readonly reserved?: Reserved | undefined;
   },
 ): Promise<Standing> {
-  const read = await readPlaces(system, key, since);
-  if (read === undefined) return "followed-by-job";
-  const { places, skippedAt } = read;
-  const at = places.findIndex(([id]) => id === jobId);
-  // Its first place may be in a page that was skipped.
-  if (skippedAt !== undefined && (at < 0 || at >= skippedAt)) return "followed-by-job";
-  if (at < 0) return "absent";
-  const earlier = new Set(places.slice(0, at + 1).map(String));
-  const later = places.slice(at + 1).filter((place) => !earlier.has(String(place)));
-  const jobs = later.filter(([id]) => !isListId(id));
-  if (jobs.length > LATER_JOBS_MAX || await countsAny(system, jobs)) return "followed-by-job";
-  return later.length > jobs.length || skippedAt !== undefined ? "followed-by-lists" : "last";
+  const state = await readKey(system, key);
+  if (state === undefined) return { kind: "absent" };
+  const { front, back, series, firstPage, nextPage } = state;
+  const merged = state.merged?.list === jobId ? state.merged : undefined;
+  const mark = merged?.mark ?? since;
+  // The page before the mark shows which jobs only join again.
+  const from = Math.max(firstPage, mark?.[0] === series ? mark[1] - 1 : 0);
+  const to = Math.min(nextPage, from + PAGES_MAX);
+  const ids = Array.from({ length: to - from }, (_, at) => pageId(key, series, from + at));
+  const found = ids.length === 0 ? [] : await system.readAll(ids);
+  const pages = found.map((page) => page && ifReadable(() => decodePage(page).places));
+  if (pages.includes(undefined)) return FOLLOWED;
+  const isWhole = to === nextPage;
+  const parts = [front, ...pages as (readonly Place[])[], isWhole ? back : []];
+  const places = parts.flat();
+  const at = places.findIndex((one) => merged ? isSamePlace(one, merged.place) : one[0] === jobId);
+  if (at < 0) return isWhole && !merged ? { kind: "absent" } : FOLLOWED;
+  const isOwn = (one: Place) => reserved !== undefined && isSamePlace(one, reserved.place);
+  const end = reserved ? places.findIndex(isOwn) : isWhole ? places.length : -1;
+  if (end <= at) return FOLLOWED;
+  // What was found may be a repetition of the reservation.
+  const mayBeEarlier = reserved && !merged && from > firstPage;
+  if (mayBeEarlier && await firstPageOf(system, { key, state }, reserved) < from) return FOLLOWED;
+  const nameOf = ([id, ticket]: Place) => `${id} ${ticket}`;
+  const earlier = new Set(places.slice(0, at + 1).map(nameOf));
+  const later = places.slice(at + 1, end)
+    .filter((one) => one[0] !== jobId && !earlier.has(nameOf(one)));
+  if (later.length > LATER_PLACES_MAX || await countsAny(system, later)) return FOLLOWED;
+  const part = parts.findIndex((one) => one.some(isOwn));
+  return { kind: "last", mark: [series, part > 0 ? from + part - 1 : firstPage] };
 }
 
-/** A place counts only while its job has that ticket. */
+/** A place counts only while its job has that ticket, or its relay may still make that job. */
 async function countsAny(system: System, places: readonly Place[]): Promise<boolean> {
-  const found = places.length === 0 ? [] : await system.readAll(places.map(([id]) => id));
+  if (places.length === 0) return false;
+  // These are read first, because a relay makes its job before it ends.
+  const relays = places.flatMap(([, , relay]) => relay ?? []);
+  if (relays.length > 0 && !(await system.readAll(relays)).every(isOver)) return true;
+  const found = await system.readAll(places.map(([id]) => id));
   return found.some((one, at) =>
     one?.kind === JOB_KIND && ifReadable(() => decodeJob(one))?.turn?.ticket === places[at]![1]
   );
 }
 
-/**
- * The key's places in their order, without older pages. `skippedAt`: pages with only lists are left out before that
- * index. Undefined: too many other pages have come since, or a page is gone.
- */
-async function readPlaces(
+/** The first page that has the reservation, or will. Only pages that are about as new as it are read (order.ST2). */
+async function firstPageOf(
   system: System,
-  key: ActorId,
-  since: PageMark | undefined,
-): Promise<{ readonly places: Place[]; readonly skippedAt?: number } | undefined> {
-  const state = await readKey(system, key);
-  if (state === undefined) return { places: [] };
+  { key, state }: { readonly key: ActorId; readonly state: OrderedKeyState },
+  { place, atMs }: Reserved,
+): Promise<number> {
   const { front, back, series, firstPage, nextPage } = state;
-  // The page before the mark shows which jobs only join again.
-  const from = Math.max(firstPage, since?.[0] === series ? since[1] - 1 : 0);
-  const to = Math.min(nextPage, from + PAGES_MAX);
-  if (listPagesFrom(state) > to) return undefined;
-  const ids = Array.from({ length: to - from }, (_, at) => pageId(key, series, from + at));
-  const found = ids.length === 0 ? [] : await system.readAll(ids);
-  const pages = found.map((page) => page && ifReadable(() => decodePage(page)));
-  if (pages.includes(undefined)) return undefined;
-  const first = [...front, ...pages.flatMap((page) => page!.places)];
-  return { places: [...first, ...back], ...(to < nextPage && { skippedAt: first.length }) };
+  const isIn = (places: readonly Place[]) => places.some((one) => isSamePlace(one, place));
+  if (isIn(front)) return firstPage;
+  let first = isIn(back) ? nextPage : undefined;
+  for (let number = nextPage - 1; number >= firstPage; number--) {
+    const page = await system.read(pageId(key, series, number));
+    if (page === undefined) return firstPage;
+    if (isIn(ifReadable(() => decodePage(page).places) ?? [])) first = number;
+    else if (page.createdAtMs < atMs - (first === undefined ? SKEW_MS_MAX : 0)) break;
+  }
+  return first ?? firstPage;
 }
 
 /** No job can join a key that can't be read, so it counts as missing. */

@@ -43,8 +43,9 @@ import {
   withLogLine,
   withState,
 } from "../job/step.ts";
+import { relayTaskOf } from "../job/submitting/relay.ts";
 import { isWindingDown } from "../job/waits/winding_down.ts";
-import { entryId, leavingTicket, orderedKeyId, ticketOf } from "./ids.ts";
+import { entryId, leavingTicket, orderedKeyId, ticketOf, ticketOfNewJobs } from "./ids.ts";
 import { type AddressedNews, draftOfNews } from "./outbox.ts";
 import type { Place } from "./page.ts";
 
@@ -268,11 +269,16 @@ function lacksPlace(job: JobState, terms: TurnTerms): boolean {
 export function withOrderedJobs<State extends CreatesJobs, Message, Reply, Effect>(
   behaviour: Behaviour<State, Message, Reply, Effect>,
   isOrdered: IsOrdered,
+  reservedTicketOf?: (message: Message) => string | undefined,
 ): Behaviour<State, Message, Reply, Effect> {
   return {
     ...behaviour,
     receive: (state, message, context) =>
-      withNewJobsHeld(behaviour.receive(state, message, context), { isOrdered, context }),
+      withNewJobsHeld(behaviour.receive(state, message, context), {
+        isOrdered,
+        context,
+        reserved: reservedTicketOf?.(message),
+      }),
   };
 }
 
@@ -320,28 +326,32 @@ function withTurn(step: JobStep, turn: JobState["turn"]): JobStep {
  */
 function withNewJobsHeld<State extends CreatesJobs, Reply, Effect>(
   step: Step<State, Reply, Effect>,
-  { isOrdered, context, lackMoments = false }: {
+  { isOrdered, context, lackMoments = false, reserved }: {
     readonly isOrdered: IsOrdered;
     readonly context: ReducerContext;
     /** No deadline actor tells the early jobs their time yet. */
     readonly lackMoments?: boolean;
+    /** The ticket of the place that a relay has reserved for the new job. */
+    readonly reserved?: string | undefined;
   },
 ): Step<State, Reply, Effect> {
   const drafts = step.carries?.inserts;
   if (drafts === undefined || drafts.length >= ATOMIC_INSERTS_MAX) return step;
-  const ticket = ticketOf(`${context.unique} new`);
+  const ticket = ticketOfNewJobs(context);
   const places = new Map<ActorId, Place[]>();
   const inserts = [...drafts];
   for (const [at, draft] of drafts.entries()) {
     const job = jobInOrderedQueue(draft, isOrdered);
     if (job === undefined || job.turn !== undefined || !takesPlace(job.spec)) continue;
+    const task = relayTaskOf(job.spec);
+    if (task?.place) places.getOrInsert(keyIdOf(task.spec), []).push(task.place); // (order.RV1)
     const isEarly = isTooEarlyForPlace(job, context.nowMs);
     if (isEarly && !lackMoments) continue;
     if (isEarly && inserts.length + 1 < ATOMIC_INSERTS_MAX) {
       inserts.push(draftOfMoment(job.spec, job.runAtMs, { ...context, id: draft.id }));
     } else {
-      places.getOrInsert(keyIdOf(job.spec), []).push([draft.id, ticket]);
-      inserts[at] = heldDraft(draft, ticket);
+      places.getOrInsert(keyIdOf(job.spec), []).push([draft.id, reserved ?? ticket]);
+      inserts[at] = heldDraft(draft, reserved ?? ticket);
     }
   }
   if (places.size === 0) {

@@ -71,6 +71,8 @@ export type UniqueKeyMessage =
     readonly spec: JobSpec;
     /** No earlier try can have created the job. */
     readonly hasNewId?: boolean;
+    /** Of the place that a relay has reserved for the job in its ordered key. */
+    readonly ticket?: string;
     readonly signals?: FirstSignals;
     /** Of the items or signals that the job begins with (job/collect/). */
     readonly receipts?: readonly Omit<Draft, "shard">[];

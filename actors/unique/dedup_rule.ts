@@ -64,7 +64,7 @@ export interface KeyHolder {
   readonly reservedAtMs?: number;
   /** Set before its job gets the first signal by the key (unique.Q9). */
   readonly takesSignals?: true;
-  /** For a list of an ordered key: that key's `PageMark` from before the list began (order/standing_driver.ts). */
+  /** For a list of an ordered key: that key's `PageMark` from before the list's place (order/standing_driver.ts). */
   readonly pageMark?: readonly [series: string, nextPage: number];
 }
 

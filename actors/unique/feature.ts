@@ -33,7 +33,11 @@ export const uniqueKeyFeature = {
           (settled) => settle(settled as never),
         ),
     });
-    const behaviour = withOrderedJobs(withRoutedJobs(uniqueKeyBehaviour, isForWorkers), isOrdered);
+    const behaviour = withOrderedJobs(
+      withRoutedJobs(uniqueKeyBehaviour, isForWorkers),
+      isOrdered,
+      (message) => message.kind === "admit" ? message.ticket : undefined,
+    );
     host.register({ behaviour, perform, admission: AWAKE_MAX });
   },
 } satisfies Feature;

@@ -37,7 +37,7 @@ function setup(order: Partial<AttemptOrder> = { submitter }, permissions = NO_PE
       AttemptReports
     > as AttemptReports,
   );
-  submissions.begin({ key, ...order } as AttemptOrder, permissions);
+  submissions.begin({ key, steps: [], ...order } as AttemptOrder, permissions);
   return {
     submit: (request: object, payload = "null") =>
       reports.submit(key, { kind: "submit", request: JSON.stringify(request), payload }),

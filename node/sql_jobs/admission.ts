@@ -81,11 +81,14 @@ export class Admission {
 
   /** Has a job that exists take its place in its ordered key, before the jobs of later rows do. Inserts none. */
   async #repeat(submission: SqlSubmission, receipt?: number): Promise<false> {
-    if (submission.kind !== "job" || isItem(submission.spec)) return false;
+    if (submission.kind === "refused" || isItem(submission.spec)) return false;
+    // Only its row keeps a relay that has ended from being made again.
+    if (submission.kind === "unique" && receipt === undefined) return false;
     const naming = { kind: "own", id: submission.id } as const;
-    await this.#submit({ ...submission, naming }, receipt).catch((error) => {
-      if (isPassing(error)) throw error;
-    });
+    await this.#submit(submission.kind === "job" ? { ...submission, naming } : submission, receipt)
+      .catch((error) => {
+        if (isPassing(error)) throw error;
+      });
     return false;
   }
 

@@ -10,7 +10,7 @@ import { readFirstAtWork } from "../../actors/job/waits/winding_down_driver.ts";
 import { decodeOrderedKey, ORDERED_KEY_KIND } from "../../actors/order/behaviour.ts";
 import { keyIdOf } from "../../actors/order/turns.ts";
 import { decodeUniqueKey, uniqueKeyId } from "../../actors/unique/behaviour.ts";
-import { label } from "../../actors/job/codec.ts";
+import { isOver, label } from "../../actors/job/codec.ts";
 import { type ActorId, actorId } from "../../runtime/ids.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
@@ -31,9 +31,7 @@ export async function withBlockingJobs(
   const keys = records.map(awaitedKeyOf);
   const wanted = [...new Set(keys)].filter((key) => key !== undefined);
   if (wanted.length === 0) return records;
-  const holders = new Map(
-    (await system.readAll(wanted)).map((key) => [key?.id, key && ifReadable(() => holderOf(key))]),
-  );
+  const holders = await readHolders(system, wanted);
   const atWork = await jobsAtWorkFor(
     system,
     [...new Set(holders.values())].flatMap((id) => id ?? []),
@@ -63,10 +61,30 @@ function awaitedKeyOf({ id, job, waiting }: JobRecord): ActorId | undefined {
   return hash === undefined ? undefined : uniqueKeyId(hash);
 }
 
-function holderOf(key: Snapshot): ActorId | undefined {
-  if (key.kind === ORDERED_KEY_KIND) return decodeOrderedKey(key).front[0]?.[0];
+/** By key. While a relay is still to make the job of an ordered key's first place, it is that relay. */
+async function readHolders(
+  system: System,
+  keys: readonly ActorId[],
+): Promise<Map<ActorId, ActorId>> {
+  const holders = (await system.readAll(keys)).flatMap((key) => {
+    const holder = key && ifReadable(() => holderOf(key));
+    return holder ? { key: key.id, ...holder } : [];
+  });
+  const relays = holders.flatMap(({ relay }) => relay ?? []);
+  const found = relays.length === 0 ? [] : await system.readAll(relays);
+  const atWork = new Set(relays.filter((_, at) => !isOver(found[at])));
+  return new Map(
+    holders.map(({ key, id, relay }) => [key, relay && atWork.has(relay) ? relay : id]),
+  );
+}
+
+function holderOf(key: Snapshot): { id: ActorId; relay?: ActorId | undefined } | undefined {
+  if (key.kind === ORDERED_KEY_KIND) {
+    const [first] = decodeOrderedKey(key).front;
+    return first && { id: first[0], relay: first[2] };
+  }
   const after = decodeUniqueKey(key).holder?.after;
-  return after === undefined ? undefined : actorId(after);
+  return after === undefined ? undefined : { id: actorId(after) };
 }
 
 /** For each of the jobs that is winding down, an unfinished undo or descendant. */

@@ -54,8 +54,6 @@ export type JobNaming =
   | Naming & {
     /** For a named job from SQL: the row of the store's inbox that it replaces (store.I1). */
     readonly receipt?: number;
-    /** For an item, as in `RelayTask`. */
-    readonly isAhead?: true | undefined;
   }
   /** `id`: the user's own, only with a unique key. `mayBeDeleted` is only for such an id, or for a signal's. */
   | {

@@ -19,7 +19,7 @@ interface Started {
 
 const nameOf = ({ sender, number }: ItemPayload) => `${sender} #${number}`;
 
-/** collect.C4, order.BI1. */
+/** collect.C4, order.RV1, submit.SO1. */
 export const itemOrder: Checker = {
   name: "item-order",
   proves: "the items and the other jobs of an ordered key start in the order of their submissions",

@@ -46,4 +46,19 @@ export const ORDER_MUTATIONS: readonly Mutation[] = [
       },
     }),
   },
+  {
+    name: "reservations-dropped",
+    breaks: "an ordered key keeps no place for the job that a relay is to make",
+    collects: true,
+    orderedKey: (key) => ({
+      ...key,
+      receive: (state, message, context) => {
+        if (message.kind !== "news") return key.receive(state, message, context);
+        const news = message.news.map((one) =>
+          "join" in one ? { join: one.join.filter(([, , relay]) => relay === undefined) } : one
+        );
+        return key.receive(state, { ...message, news }, context);
+      },
+    }),
+  },
 ];

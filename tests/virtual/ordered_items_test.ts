@@ -1,4 +1,4 @@
-/** Items among the other jobs of an ordered key (collect.C4, order.BI1, order.BI2). */
+/** Items among the other jobs of an ordered key (collect.C4, order.RV1, submit.SO1). */
 import assert from "node:assert/strict";
 import { ORDERED_KEY_KIND } from "../../actors/order/behaviour.ts";
 import { orderedKeyId } from "../../actors/order/ids.ts";
@@ -55,7 +55,28 @@ async function scene() {
       if (rest.length > 0) await ctx.continueAsNew(rest);
     },
   });
+  const tangled = defineJob({
+    name: "tangled",
+    async run(ctx) {
+      const submit = (payload: string) => ctx.submit("remove", payload, KEY);
+      const gate = Promise.withResolvers<void>();
+      const slow = ctx.step("slow", async () => {
+        await submit("1");
+        await gate.promise;
+        await submit("3");
+      });
+      await ctx.step("quick", () => submit("2"));
+      gate.resolve();
+      await slow;
+      await ctx.step("outer", async () => {
+        await submit("4");
+        await ctx.step("inner", () => submit("5"));
+        if (ctx.attempt === 1) throw new Error("once");
+      });
+    },
+  });
   const handlers = [
+    tangled,
     parts,
     rounds,
     { name: "upsert", collect: { wait: "1m" }, run },
@@ -83,11 +104,8 @@ const WAYS: Record<string, (scene: Scene, calls: Call[]) => Promise<unknown>> = 
     Array.fromAsync(calls, (call) => call.name === "remove" ? send([call]) : submit(call)),
 };
 
-/** In one attempt, plain jobs get ahead of earlier items, and the job's log says so. */
-const MIXING_WAYS = Object.entries(WAYS).filter(([way]) => way !== "one attempt");
-
 Deno.test("no item overtakes a job of its ordered key", async () => {
-  for (const [way, submitAll] of MIXING_WAYS) {
+  for (const [way, submitAll] of Object.entries(WAYS)) {
     const made = await scene();
     const last = remove({ expires: "1d" });
     await submitAll(made, [
@@ -104,42 +122,50 @@ Deno.test("no item overtakes a job of its ordered key", async () => {
 
 const digest = (payload: string) => upsert(payload, { collect: { key: payload[0] } });
 
-Deno.test("several lists of one ordered key fill side by side", async () => {
+Deno.test("a list closes when another follows it in its ordered key", async () => {
   for (const [way, submitAll] of Object.entries(WAYS)) {
     const made = await scene();
-    await submitAll(made, ["a1", "b1", "a2", "b2", "a3", "b3"].map(digest));
-    assert.deepEqual(await made.outcome(), [["a1", "a2", "a3"], ["b1", "b2", "b3"]], way);
+    const drop = remove({ collect: { wait: "1m" } });
+    await submitAll(made, [
+      upsert("add1"),
+      drop,
+      upsert("add2"),
+      ...["a1", "a2", "b1", "a3"].map(digest),
+    ]);
+    const lists = [["add1"], ["remove"], ["add2"], ["a1", "a2"], ["b1"], ["a3"]];
+    assert.deepEqual([await made.outcome(), await linesOfJobs(made.client)], [lists, []], way);
   }
 });
 
+Deno.test("digests with ordered keys of their own fill side by side", async () => {
+  const made = await scene();
+  await made.send(["a1", "b1", "a2", "b2"].map((one) => upsert(one, { concurrencyKey: one[0] })));
+  assert.deepEqual((await made.outcome()).toSorted(), [["a1", "a2"], ["b1", "b2"]]);
+});
+
 Deno.test("a plain job behind other lists closes each of them", async () => {
-  for (const [way, submitAll] of MIXING_WAYS) {
+  for (const [way, submitAll] of Object.entries(WAYS)) {
     const made = await scene();
     await submitAll(made, [digest("a1"), digest("b1"), remove(), digest("a2"), digest("b2")]);
     assert.deepEqual(await made.outcome(), [["a1"], ["b1"], "remove", ["a2"], ["b2"]], way);
   }
 });
 
-Deno.test("a list fills behind any number of lists, unless a plain job is among them (order.ST1, order.ST2)", async () => {
-  for (const plainAt of [undefined, 3, 6 * PAGE_PLACES]) {
-    const { ask } = await protocolNode();
-    await ask("PUT /queue/default", { paused: true, perKey: { ordered: true } });
-    const item = (key: number) => ({
-      name: "greet",
-      collect: { key: `${key}`, wait: "1h" },
-      ...KEY,
-    });
-    const add = async (key: number) => (await ask<{ id: string }>("POST /job", item(key))).id;
-    const id = await add(-1);
-    await ask(
-      "POST /jobs",
-      Array.from(
-        { length: 9 * PAGE_PLACES },
-        (_, at) => at === plainAt ? { name: "greet", ...KEY } : item(at),
-      ),
-    );
-    assert.equal(await add(-1) === id, plainAt === undefined, `${plainAt}`);
-  }
+Deno.test("the items of many attempts fill one list behind a backlog (order.ST2)", async () => {
+  const { node, client, outcome } = await scene();
+  const before = Array.from({ length: 6 * PAGE_PLACES }, () => remove({ delay: "1m" }));
+  const handles = await client.submitMany(before);
+  const attempts = Array.from(
+    { length: 2 },
+    (_, one) => Array.from({ length: 80 }, (_, at) => `${one}-${at}`),
+  );
+  const wide = (payload: string) => upsert(payload, { collect: { wait: "1m", size: 1000 } });
+  await client.queues.put("events", { perKey: { ordered: true } });
+  const event = { name: "sender", queue: "events", concurrencyKey: "k" };
+  await client.submitMany(attempts.map((items) => ({ ...event, payload: items.map(wide) })));
+  await node.pass("30s");
+  await client.submit("upsert", "last", { ...KEY, collect: { wait: "1m", size: 1000 } });
+  assert.deepEqual((await outcome()).slice(handles.length), [[...attempts.flat(), "last"]]);
 });
 
 const KINDS = {
@@ -149,21 +175,16 @@ const KINDS = {
   unique: (key: string) => remove({ payload: key, unique: { key } }),
 };
 
-Deno.test("an attempt's calls keep their order, or its job's log says that they may not (order.BI1)", async () => {
-  for (const [first, one] of Object.entries(KINDS)) {
-    for (const [second, other] of Object.entries(KINDS)) {
-      const pair = `${first} ${second}`;
-      const { client, send, outcome } = await scene();
-      await send([one("p1"), other("p2")]);
-      const [ran, lines] = [(await outcome()).flat(), await linesOfJobs(client)];
-      if (["plain plain", "plain item", "item item"].includes(pair)) {
-        assert.deepEqual([ran, lines], [["p1", "p2"], []], pair);
-      } else {
-        assert.deepEqual(ran.toSorted(), ["p1", "p2"], pair);
-        assert.match(only(lines), /may not run in the order of the calls. For strict order/, pair);
-      }
-    }
-  }
+Deno.test("an attempt's calls keep their order, whatever their kinds (order.RV1)", async () => {
+  const { client, send, outcome } = await scene();
+  const both = (id: string) => remove({ payload: id, id, unique: { key: id } });
+  const kinds = Object.entries({ ...KINDS, both });
+  const calls = kinds.flatMap(([first, one]) =>
+    kinds.flatMap(([second, other]) => [one(`${first}-${second}-1`), other(`${first}-${second}-2`)])
+  );
+  await send(calls);
+  assert.deepEqual((await outcome()).flat(), calls.map(({ payload }) => payload));
+  assert.deepEqual(await linesOfJobs(client), []);
 });
 
 Deno.test("an item that an attempt submits before a plain job joins the open list", async () => {
@@ -173,23 +194,21 @@ Deno.test("an item that an attempt submits before a plain job joins the open lis
   assert.deepEqual(await outcome(), [["v1", "v2", "v3"], "remove", ["v4"]]);
 });
 
-Deno.test("a job that continues as new with its key's turn is also told of its calls' order", async () => {
+Deno.test("a job that continues as new with its key's turn isn't blocked by its reservations", async () => {
   const { client, outcome } = await scene();
-  const calls = ["a", "b", "c"].map((id) => [remove({ id }), remove()]);
+  const calls = ["a", "b", "c"].map((id) => [KINDS.id(id), KINDS.item(id), KINDS.plain(`${id}!`)]);
   await client.submit("rounds", calls, KEY);
-  await outcome();
-  const lines = (await linesOfJobs(client)).filter((line) => /order of the calls/.test(line));
-  assert.ok(lines.length > 0 && lines.length < 3, `${lines}`);
+  assert.deepEqual(await outcome(), ["a", ["a"], "a!", "b", ["b"], "b!", "c", ["c"], "c!"]);
 });
 
-Deno.test("jobs with an id are not announced if each has an ordered key to itself, or none", async () => {
-  const { client, send, outcome } = await scene();
-  const unordered = ["c", "d"].map((id) => remove({ id, queue: "other" }));
-  await send([...["a", "b"].map((id) => remove({ id, concurrencyKey: id })), ...unordered]);
-  assert.deepEqual([(await outcome()).length, await linesOfJobs(client)], [4, []]);
+Deno.test("of an attempt's calls with one unique key, the first makes the job", async () => {
+  const { send, outcome } = await scene();
+  const once = (payload: string) => remove({ payload, unique: { key: "once", window: "1d" } });
+  await send([once("first"), KINDS.plain("plain"), once("second"), KINDS.id("last")]);
+  assert.deepEqual(await outcome(), ["first", "plain", "last"]);
 });
 
-Deno.test("what successive jobs of an ordered key submit is not interleaved (order.BI2)", async () => {
+Deno.test("what successive jobs of an ordered key submit is not interleaved", async () => {
   const numbers = [0, 1, 2, 3, 4, 5, 6, 7];
   const ranOf = async (callsOf: (event: number) => Call[]) => {
     const { client, outcome } = await scene();
@@ -198,17 +217,9 @@ Deno.test("what successive jobs of an ordered key submit is not interleaved (ord
     await client.submitMany(numbers.map((at) => ({ ...event, payload: callsOf(at) })));
     return (await outcome()).flat().map(String);
   };
-  for (const make of [KINDS.id, KINDS.unique]) {
-    const ran = await ranOf((event) => numbers.map((at) => make(`${event}-${at}`)));
-    assert.deepEqual(ran.map(parseFloat), numbers.flatMap((event) => numbers.map(() => event)));
-  }
-  for (const make of [KINDS.id, KINDS.unique, KINDS.item]) {
-    const ran = await ranOf((event) => [
-      ...event % 2 === 0 ? numbers.map((at) => make(`relayed-${event}-${at}`)) : [],
-      KINDS.plain(`${event}`),
-    ]);
-    assert.deepEqual(ran.filter((one) => !one.startsWith("relayed")), numbers.map(String));
-  }
+  const callsOf = (event: number) =>
+    Object.entries(KINDS).slice(event % 3).map(([kind, make]) => make(`${event}-${kind}`));
+  assert.deepEqual(await ranOf(callsOf), numbers.flatMap(callsOf).map(({ payload }) => payload));
 });
 
 Deno.test("an item stays behind its attempt's earlier job, even if a list is open", async () => {
@@ -226,35 +237,32 @@ Deno.test("a job whose id is taken holds up none of the attempt's other calls", 
   assert.equal((await client.jobs({ name: "remove", state: "completed" })).jobs.length, 2);
 });
 
-Deno.test("rounds keep the order of their plain jobs, and say that others may lose theirs", async () => {
+Deno.test("rounds keep the order of their calls", async () => {
   const { client, outcome } = await scene();
-  const named = ["n1", "n2", "n3", "n4"].map((id) => remove({ id }));
-  const [first, second] = [remove({ payload: "first" }), remove({ payload: "second" })];
-  await client.submit("rounds", [[...named, first], [second]], { queue: "other" });
-  assert.deepEqual((await outcome()).filter((one) => one !== "remove"), ["first", "second"]);
-  assert.match(only(await linesOfJobs(client)), /with an id or unique.*order of the calls/);
+  const named = ["n1", "n2", "n3", "n4"].map(KINDS.id);
+  await client.submit("rounds", [named, [KINDS.plain("next")]], { queue: "other" });
+  assert.deepEqual(await outcome(), ["n1", "n2", "n3", "n4", "next"]);
 });
 
-Deno.test("a job's log says when a replay may have changed the order of its calls", async () => {
+Deno.test("a replay keeps the order of calls inside and outside of steps (submit.SO1)", async () => {
   const unordered = (payload: string) => upsert(payload, { queue: "other" });
-  const linesOf = async (parts: Json[]) => {
+  for (const make of [KINDS.plain, KINDS.item, unordered]) {
     const { client, outcome } = await scene();
+    const [outside, inside] = [{}, { inStep: true }].map((how) => (payload: string) => ({
+      call: make(payload),
+      ...how,
+    }));
+    const parts = [outside!("1"), inside!("2"), {}, inside!("3"), outside!("4"), inside!("5"), {}];
     await client.submit("parts", parts, { queue: "other" });
-    return {
-      ran: (await outcome()).flat(),
-      lines: await linesOfJobs(client, /the job waits, but/),
-    };
-  };
-  for (const make of [(payload: string) => remove({ payload }), upsert, unordered]) {
-    const [one, two] = [{ call: make("1") }, { call: make("2"), inStep: true }];
-    const { lines } = await linesOf([one, two, {}]);
-    assert.match(only(lines), /(key "doc-7"|list of upsert) both inside and outside of steps/);
-    for (const parts of [[one, two], [{ ...one, inStep: true }, two, {}]]) {
-      assert.deepEqual(await linesOf(parts), { ran: ["1", "2"], lines: [] });
-    }
+    assert.deepEqual((await outcome()).flat(), ["1", "2", "3", "4", "5"]);
+    assert.deepEqual(await linesOfJobs(client, /the job waits, but/), []);
   }
-  const apart = [{ call: remove({ concurrencyKey: "other" }) }, { call: remove(), inStep: true }];
-  assert.deepEqual((await linesOf([...apart, {}])).lines, []);
+});
+
+Deno.test("a replay keeps the order of calls in steps that overlap, or lie inside a step that fails", async () => {
+  const { client, outcome } = await scene();
+  await client.submit("tangled", null, { queue: "other", retry: { attempts: 2 } });
+  assert.deepEqual(await outcome(), ["1", "2", "3", "4", "5"]);
 });
 
 Deno.test("the calls of a full attempt keep their order, also with an inherited key", async () => {

@@ -9,7 +9,7 @@
  */
 import { type ActorId, fnv1a } from "../../../runtime/ids.ts";
 import { isItem } from "../collect/list.ts";
-import type { Place } from "../../order/page.ts";
+import type { Reservation } from "../../order/page.ts";
 import type { DedupRule } from "../../unique/spec.ts";
 import { type JobSpec, RETENTION_DEFAULT, type RetryPolicy } from "../spec.ts";
 import { decodeBody, encodeBody } from "../stored/body.ts";
@@ -43,10 +43,10 @@ export interface RelayTask {
   readonly spec: JobSpec;
   /** When the relay was made, ms. */
   readonly atMs: number;
-  /** The jobs that join the ordered key before what it makes (order/beside_relays.ts). */
-  readonly behind?: readonly Place[];
-  /** Its item was submitted before plain jobs that have joined the key meanwhile, so these don't end the open list. */
-  readonly isAhead?: true;
+  /** The outbox entry that brings its commit's jobs into their ordered keys, if that has any (order.RV2). */
+  readonly after?: ActorId;
+  /** Reserved for what it makes (order/reservations.ts). */
+  readonly place?: Reservation;
 }
 
 /** An errand as the relay's payload has it: `body` is a job's stored body, written for `atMs`. */
@@ -97,9 +97,9 @@ function lineOf({ submittedBy }: JobSpec): string {
   return `items-${fnv1a(submittedBy ?? "") >>> 0}`;
 }
 
-/** The relay, which knows where its item stands among the plain jobs of its attempt. */
-export function besideJobs(relay: JobSpec, where: Pick<RelayTask, "behind" | "isAhead">): JobSpec {
-  const task: StoredRelayTask = { ...JSON.parse(relay.payload), ...where };
+/** The relay, which knows where it stands in its ordered key. */
+export function withOrder(relay: JobSpec, order: Pick<RelayTask, "after" | "place">): JobSpec {
+  const task: StoredRelayTask = { ...JSON.parse(relay.payload), ...order };
   return { ...relay, payload: JSON.stringify(task) };
 }
 

@@ -3,6 +3,7 @@
  * @module
  */
 import { jobBehaviour } from "../behaviour.ts";
+import { listKeyHash } from "../collect/receipts_driver.ts";
 import { JobEvents } from "../events.ts";
 import type { FanOutQuotas, QuotaAccount } from "../quota/quota_counter.ts";
 import type { NodeSettings } from "../../node_settings.ts";
@@ -45,6 +46,7 @@ export const PLAIN_TERMS: JobTerms = {
   isForWorkers: () => false,
   isOrdered: () => false,
   tieBreaker: { take: (dueMs) => dueMs - 1 },
+  listKeyOf: listKeyHash,
   keyRules: {
     inherits: () => false,
     isOrdered: () => false,

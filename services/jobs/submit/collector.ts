@@ -39,7 +39,8 @@ import type { JobSpec } from "../../../actors/job/spec.ts";
 import { SUBMITTED_ACTORS_MAX } from "../../../actors/job/submitting/submission.ts";
 import { VALUE_BYTES_MAX } from "../../../actors/job/value_limit.ts";
 import { joinKeys } from "../../../actors/order/join_driver.ts";
-import { type PageMark, readPageMark } from "../../../actors/order/standing_driver.ts";
+import type { PageMark } from "../../../actors/order/page.ts";
+import { readPageMark } from "../../../actors/order/standing_driver.ts";
 import { keyIdOf } from "../../../actors/order/turns.ts";
 import { decodeUniqueKey, uniqueKeyId } from "../../../actors/unique/behaviour.ts";
 import type { AskOutcome } from "../../../runtime/actor/behaviour.ts";
@@ -54,7 +55,7 @@ import { createWithinQuota, reserveChange } from "../reserve_quota.ts";
 import type { JobNaming, SubmitOutcome } from "../service.ts";
 import { isSameRequest } from "./fingerprint.ts";
 import { KeyLines, type Rounds, type Waiting } from "./key_lines.ts";
-import { joiningOf, keepsOrder, needsPlaceNow } from "./list_order.ts";
+import { giveUpReservation, joiningOf, keepsOrder, needsPlaceNow } from "./list_order.ts";
 import type { SubmissionDeps } from "./needs.ts";
 import { askForKey, BUSY_MS_MAX, BUSY_PAUSE_MS } from "./shared_key.ts";
 import { namedId } from "./submission.ts";
@@ -205,12 +206,13 @@ class ListsOfKey implements Rounds {
     };
   }
 
-  /** The first items that fit into one commit. A repetition of one of them waits for its receipt. */
+  /** The first items that fit into one commit. A repetition of one of them waits for its receipt, and one with a reserved place goes alone. */
   #nextItems(): Request[] {
     const ids = new Set<string | undefined>();
     let chars = 0;
     const items = this.waiting.slice(0, ROUND_ITEMS_MAX);
-    const end = items.findIndex(({ id, payload }, at) => {
+    const end = items.findIndex(({ id, payload, deps }, at) => {
+      if (at > 0 && (deps.reserved ?? items[0]!.deps.reserved) !== undefined) return true;
       const isRepeated = id !== undefined && ids.has(id);
       ids.add(id);
       return (chars += payload.length) > VALUE_BYTES_MAX && at > 0 || isRepeated;
@@ -262,9 +264,7 @@ class ListsOfKey implements Rounds {
     const { system, clock, queues, quotas } = deps;
     const jobId = latest.jobId!;
     const { spec } = items[0]!;
-    const inOrder = items.filter(({ spec, naming }) =>
-      keepsOrder(deps, spec) && (naming.kind === "gated" || !naming.isAhead)
-    );
+    const inOrder = items.filter(({ spec }) => keepsOrder(deps, spec));
     const ordered = (inOrder.find((item) => needsPlaceNow(deps, item.spec)) ?? inOrder[0])?.spec;
     const joining = ordered && await joiningOf(deps, ordered, { jobId, since: latest.pageMark });
     if (quotas?.holds(spec)) {
@@ -289,18 +289,21 @@ class ListsOfKey implements Rounds {
     // The next job of the key must not get a place before this one.
     if (!mayBeOpen) await joinKeys(deps, [asked.snapshot]);
     const { taken, isNextKnown } = asked.reply.list!;
+    if (taken > 0 && joining?.kind === "joins" && joining.mark) {
+      await giveUpReservation(deps, spec, { list: jobId, mark: joining.mark });
+    }
     this.#answer(taken, () => ({ kind: "merged", how: "collected", record }));
     if (isNextKnown) this.#answer(1, () => ({ kind: "replayed", record }));
   }
 
   /** Has the key admit a new job with the first of the items. */
   async #begin(deps: SubmissionDeps, latest: Latest, items: Request[]): Promise<"busy" | void> {
-    const { system, clock, queues, feed } = deps;
+    const { system, clock, queues, feed, reserved } = deps;
     const first = items[0]!.spec;
     const isOrdered = keepsOrder(deps, first);
-    const pageMark = isOrdered ? await readPageMark(system, keyIdOf(first)) : undefined;
+    const pageMark = isOrdered ? await readPageMark(system, keyIdOf(first), reserved) : undefined;
     const nowMs = clock.wallMs();
-    const jobId = listIdIn(this.line, deps.ids.next(nowMs));
+    const jobId = listIdIn(this.line, reserved?.place[0].split("@")[1] ?? deps.ids.next(nowMs));
     // An item that needs a place can't be in a list that takes none, or takes it later.
     const needsMore = isOrdered ? needsPlaceNow : keepsOrder;
     const end = needsPlaceNow(deps, first)
@@ -326,7 +329,7 @@ class ListsOfKey implements Rounds {
             ...(pageMark && { pageMark }),
           },
           spec,
-          hasNewId: true,
+          hasNewId: reserved === undefined,
           receipts: this.#receipts(items.slice(0, taken.length), { jobId, nowMs }),
         });
         if (asked.kind !== "replied") return asked.kind;

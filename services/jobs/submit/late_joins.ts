@@ -28,14 +28,14 @@ export class LateJoins {
   #open: SharedEntry | undefined;
 
   /**
-   * Stores a round's `news`; no other round has its `ticket`. Resolves with the function to call at the round's end.
+   * Stores a round's `news`; no other round has its `ticket`. Resolves with its entry, and the function to call at the round's end.
    * Rejects with `Fault`.
    */
   async store(
     deps: Deps,
     news: AddressedNews,
     ticket: string,
-  ): Promise<(haveAllJoined: boolean) => void> {
+  ): Promise<{ readonly id: ActorId; readonly end: (haveAllJoined: boolean) => void }> {
     const entry = this.#open ??= this.#newEntry(deps, ticket);
     if (entry.news.push(news) === ROUNDS_MAX) this.#open = undefined;
     const id = await entry.stored;
@@ -43,11 +43,12 @@ export class LateJoins {
       if (++entry.ended < entry.news.length) return;
       deps.system.ref<OutboxMessage, never>(ORDER_OUTBOX.kind, id).tell({ kind: "told" });
     };
-    return (haveAllJoined) => {
+    const endRound = (haveAllJoined: boolean) => {
       if (haveAllJoined) end();
       // If that fails too, the shared entry stays.
       else if (entry.news.length > 1) insert(deps, [news], `${ticket}-own`).then(end, reportIfBug);
     };
+    return { id, end: endRound };
   }
 
   #newEntry(deps: Deps, ticket: string): SharedEntry {

@@ -4,6 +4,7 @@
  */
 import type { QuotaAccount } from "../../../actors/job/quota/quota_counter.ts";
 import type { IsForWorkers } from "../../../actors/job/worker_lanes.ts";
+import type { Reserved } from "../../../actors/order/standing_driver.ts";
 import type { Clock } from "../../../runtime/clock.ts";
 import type { ActorId } from "../../../runtime/ids.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
@@ -40,6 +41,8 @@ export interface SubmissionDeps {
   readonly receipts?: Pick<Receipts, "mayBePurged" | "purged"> | undefined;
   /** The submissions were accepted earlier, and waited in relays. A full store still takes them. */
   readonly areAccepted?: true;
+  /** The place in its ordered key that a relay has reserved for this one submission. */
+  readonly reserved?: Reserved | undefined;
   /** Tells whether remote workers run such a job: it enters their lane at once. */
   readonly isForWorkers: IsForWorkers;
   /** Returns the `incarnation` of new jobs whose ids may have been used before. */

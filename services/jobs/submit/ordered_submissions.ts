@@ -4,7 +4,8 @@
  * Intuition: the submissions of a key go in rounds, one at a time. A round stores its jobs as held, and then has them
  * join the key together. Before that it stores an outbox entry, which has them join later if this node dies in between.
  * A repeated submission joins again with the ticket of the stored job, and only a job's first place counts.
- * Items wait in the same line, and those that follow one another go to their collector together.
+ * Items wait in the same line, and those that follow one another go to their collector together. So does the relay of a
+ * call from SQL, which reserves the place of its job.
  *
  * Invariants: submit.OS1. A submission is answered only when its job has a place. submit.OS2. When one fails, those
  * behind it fail too, so that they can be repeated in their order.
@@ -16,12 +17,14 @@ import { decodeJob, JOB_KIND } from "../../../actors/job/codec.ts";
 import { isItem, type OpenSpec } from "../../../actors/job/collect/list.ts";
 import { listKeyHash } from "../../../actors/job/collect/receipts_driver.ts";
 import type { JobSpec } from "../../../actors/job/spec.ts";
+import { type RelayTask, relayTaskOf, withOrder } from "../../../actors/job/submitting/relay.ts";
 import { joinKey } from "../../../actors/order/join_driver.ts";
 import { ticketOf } from "../../../actors/order/ids.ts";
-import type { Place } from "../../../actors/order/page.ts";
+import type { Place, Reservation } from "../../../actors/order/page.ts";
+import { reservationOf } from "../../../actors/order/reservations.ts";
 import { isTooEarlyForPlace, keyIdOf } from "../../../actors/order/turns.ts";
 import { Fault } from "../../../runtime/fault.ts";
-import { type ActorId, isActorId } from "../../../runtime/ids.ts";
+import { type ActorId, actorId, isActorId } from "../../../runtime/ids.ts";
 import { ATOMIC_INSERTS_MAX } from "../../../runtime/limits.ts";
 import { UnreadableRecord } from "../../../runtime/unreadable.ts";
 import { Refused } from "../../refused.ts";
@@ -41,6 +44,8 @@ interface Request {
   readonly deps: SubmissionDeps;
   readonly spec: JobSpec;
   readonly naming: JobNaming;
+  /** It is a relay, which reserves this place. */
+  readonly reserves: Reservation | undefined;
   readonly answer: PromiseWithResolvers<SubmitOutcome>;
 }
 
@@ -67,7 +72,12 @@ export class OrderedSubmissions {
   ): void {
     const step = (submission: Submission) => {
       const { spec } = submission;
-      if (keepsOrder(deps, spec)) return this.#enqueue(deps, submission);
+      if (keepsOrder(deps, spec)) return this.#enqueue(deps, submission, { key: keyIdOf(spec) });
+      const task = relayTaskOf(spec);
+      if (task && submission.naming.kind === "own" && keepsOrder(deps, task.spec)) {
+        const reserves = reservationOf(actorId(submission.naming.id), task.id);
+        return this.#enqueue(deps, submission, { key: keyIdOf(task.spec), reserves });
+      }
       return isItem(spec) ? this.#collector.submit(deps, spec, submission.naming) : submission;
     };
     const unordered: SubmitAll = (others, answer) =>
@@ -75,10 +85,19 @@ export class OrderedSubmissions {
     layer(step, unordered)(submissions, answer);
   }
 
-  #enqueue(deps: SubmissionDeps, { spec, naming }: Submission): Promise<SubmitOutcome> {
-    const key = keyIdOf(spec);
+  #enqueue(
+    deps: SubmissionDeps,
+    { spec, naming }: Submission,
+    { key, reserves }: { readonly key: ActorId; readonly reserves?: Reservation },
+  ): Promise<SubmitOutcome> {
     if (this.#failures.has(key)) return Promise.reject(this.#failures.get(key));
-    const request = { deps, spec, naming, answer: Promise.withResolvers<SubmitOutcome>() };
+    const request = {
+      deps,
+      spec,
+      naming,
+      reserves,
+      answer: Promise.withResolvers<SubmitOutcome>(),
+    };
     const waiting = this.#waiting.get(key);
     if (waiting !== undefined) waiting.push(request);
     else void this.#work(key, [request]);
@@ -125,9 +144,12 @@ export class OrderedSubmissions {
       const nowMs = deps.clock.wallMs();
       const ids = round.map((request) => plannedId(request, nowMs));
       const ticket = ticketOf(`${nowMs} ${this.#rounds++} ${ids}`);
-      const join = ids.flatMap((id): Place[] => id === undefined ? [] : [[id, ticket]]);
-      end = await this.#lateJoins.store(deps, { key, join }, ticket);
-      results = await Promise.allSettled(storeAll(round, { key, ids, ticket }));
+      const join = ids.flatMap((id, at): Place[] =>
+        id === undefined ? [] : [round[at]!.reserves ?? [id, ticketFor(round[at]!, ticket)]]
+      );
+      const entry = await this.#lateJoins.store(deps, { key, join }, ticket);
+      end = entry.end;
+      results = await Promise.allSettled(storeAll(round, { key, ids, ticket, entry: entry.id }));
       const stored = untilFailure(results);
       await joinKey(deps, key, stored.flatMap(({ place }) => place === undefined ? [] : [place]));
       stored.forEach(({ outcome }, at) => round[at]!.answer.resolve(outcome));
@@ -173,11 +195,16 @@ function plannedId({ deps, naming }: Request, nowMs: number): ActorId | undefine
   return id !== undefined && isActorId(id) ? id : undefined;
 }
 
+function ticketFor({ deps: { reserved } }: Request, ofRound: string): string {
+  return reserved?.place[1] ?? ofRound;
+}
+
 /** Stores the jobs side by side. But each waits until the quotas have let in those before it (submit.OS2). */
 function storeAll(
   round: readonly Request[],
-  { key, ids, ticket }: {
+  { key, ids, ticket, entry }: {
     readonly key: ActorId;
+    readonly entry: ActorId;
     readonly ids: readonly (ActorId | undefined)[];
     readonly ticket: string;
   },
@@ -185,8 +212,17 @@ function storeAll(
   let earlier: Promise<unknown> = Promise.resolve();
   return round.map((request, at) => {
     const inserting = Promise.withResolvers<void>();
-    const how = { key, id: ids[at], ticket, onInsert: inserting.resolve };
-    const stored = earlier.then(() => store(request, how));
+    const how = {
+      key,
+      id: ids[at],
+      ticket: ticketFor(request, ticket),
+      onInsert: inserting.resolve,
+    };
+    const stored = earlier.then(() =>
+      request.reserves
+        ? storeRelay(request, { place: request.reserves, after: entry })
+        : store(request, how)
+    );
     if (request.deps.quotas?.holds(request.spec) && at < round.length - 1) {
       earlier = Promise.race([inserting.promise, stored]);
     }
@@ -220,6 +256,15 @@ async function store(
   const job = decodeJob(found);
   const isHeldHere = isBlockedBy(job, "turn") && keyIdOf(job.spec) === key;
   return { outcome, place: isHeldHere ? [found.id, job.turn!.ticket] : undefined };
+}
+
+/** A relay that exists already has the same reservation. */
+async function storeRelay(
+  { deps, spec, naming }: Request,
+  order: Required<Pick<RelayTask, "place" | "after">>,
+): Promise<StoredJob> {
+  const relay = { spec: withOrder(spec, order), naming };
+  return { outcome: await submitOne(new UnorderedSubmissions(deps), relay), place: order.place };
 }
 
 function untilFailure<Value>(results: readonly PromiseSettledResult<Value>[]): Value[] {

@@ -9,8 +9,7 @@ import { isItem } from "../../../actors/job/collect/list.ts";
 import { invariant } from "../../../runtime/fault.ts";
 import { LOG_STREAM } from "../../../actors/job/state.ts";
 import { readRelayTask, type RelayTask } from "../../../actors/job/submitting/relay.ts";
-import { joinKey, joinKeys } from "../../../actors/order/join_driver.ts";
-import { keyIdOf } from "../../../actors/order/turns.ts";
+import { awaitJoins, joinKeys } from "../../../actors/order/join_driver.ts";
 import { type ActorId, actorId } from "../../../runtime/ids.ts";
 import type { Snapshot } from "../../../runtime/snapshot.ts";
 import { type SubmitAll, submitOne } from "./lists.ts";
@@ -35,7 +34,7 @@ export function relayHandler(
   deps: SubmissionDeps,
 ): (ctx: unknown, payload: unknown) => Promise<Relayed> {
   const submissions = new OrderedSubmissions();
-  const make = async (errand: RelayTask): Promise<Relayed> => {
+  const make = async (deps: SubmissionDeps, errand: RelayTask): Promise<Relayed> => {
     if (isItem(errand.spec)) return await collectRelayed(deps, errand, submissions);
     const earlier = await readIfMade(deps, errand);
     if (earlier !== undefined) {
@@ -54,19 +53,20 @@ export function relayHandler(
   };
   return async (_ctx, payload) => {
     const errand = readRelayTask(payload);
-    if (errand.behind) await joinKey(deps, keyIdOf(errand.spec), errand.behind); // (order.BI1)
-    return await make(errand);
+    const { after, place, atMs } = errand;
+    if (after !== undefined) await awaitJoins(deps, after); // (order.RV2)
+    return await make({ ...deps, reserved: place && { place, atMs } }, errand);
   };
 }
 
 /** The item's receipt tells a repetition (submit.RH1). */
 async function collectRelayed(
   deps: SubmissionDeps,
-  { id, spec, isAhead }: RelayTask,
+  { id, spec }: RelayTask,
   submissions: OrderedSubmissions,
 ): Promise<{ readonly id: string; readonly made: boolean }> {
   const submitAll: SubmitAll = (one, answer) => submissions.submitAll(deps, one, answer);
-  const outcome = await submitOne({ submitAll }, { spec, naming: { kind: "own", id, isAhead } });
+  const outcome = await submitOne({ submitAll }, { spec, naming: { kind: "own", id } });
   invariant("record" in outcome, "an item with an id of its own is never refused for that id");
   return { id: outcome.record.id, made: outcome.kind === "accepted" };
 }

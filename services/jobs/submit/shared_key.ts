@@ -25,6 +25,7 @@ import type { Snapshot } from "../../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { isOfKey, sharedKeyHash } from "../../../actors/unique/names_driver.ts";
 import { passOnSignals } from "../../../actors/unique/successor_driver.ts";
+import type { SubmissionDeps } from "./needs.ts";
 import { admitted } from "./room.ts";
 
 /** How long a request waits, in pauses, for a retry, or for the owner of a shard that moves or whose node died, ms. */
@@ -59,7 +60,7 @@ export const NEW_KEY: SharedKeyState = {
   job: null,
 };
 
-export interface SharedKeyDeps {
+export interface SharedKeyDeps extends Pick<SubmissionDeps, "reserved"> {
   readonly system: Pick<ActorSystem, "create" | "mayRefuseActors" | "read" | "ref">;
   readonly clock: Pick<Clock, "wallMs" | "after">;
   /** As in `SubmissionDeps`. */
@@ -136,7 +137,11 @@ export async function askForKey(
   message: Extract<UniqueKeyMessage, ReadHolder>,
 ): Promise<AskOutcome<UniqueKeyReply>> {
   const key = system.ref<UniqueKeyMessage, UniqueKeyReply>(UNIQUE_KEY_KIND, uniqueKeyId(hash));
-  const ask = () => key.ask(message, { needsRoom: message.kind === "admit" && !deps.areAccepted });
+  const ticket = message.kind === "admit" && deps.reserved && { ticket: deps.reserved.place[1] };
+  const ask = () =>
+    key.ask({ ...message, ...ticket }, {
+      needsRoom: message.kind === "admit" && !deps.areAccepted,
+    });
   if (found.exists) return await ask();
   const first = system.mayRefuseActors ? undefined : await ask();
   if (first !== undefined && first.kind !== "missing" && first.kind !== "busy") return first;

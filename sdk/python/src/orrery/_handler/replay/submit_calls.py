@@ -118,7 +118,7 @@ class SubmitCalls:
                 f" checkpoint. If it is another one, accept the change. See {HELD_WORKFLOWS_PAGE}"
             )
             attempt.enforce(message, step, change)
-        while stored.is_inplace_of_one(call):
+        while stored.is_in_place_of_one(call):
             call |= self._next_place(step)
 
     def _next_place(self, step: Step | None) -> Call:

@@ -1,0 +1,75 @@
+/**
+ * Reservations: the places of what relays make for an ordered key: items, and jobs with an id or a unique key.
+ *
+ * Intuition: the commit that creates a relay also reserves the place of its job, among those of the attempt's plain jobs.
+ * The key calls that place when the relay has ended. If the id or unique key was taken, or the item has joined an open
+ * list, no job has the place's ticket, and the key goes on.
+ *
+ * Invariants: order.RV1. The jobs and items that a job submits for one ordered key take their places in the order of the
+ * calls. order.RV2. A relay begins its work when its commit's places are in their keys. order.RV3. Its job also joins
+ * like any other, so it gets a place even if its reservation was passed, as by a node that knows none.
+ * Not here: the relay's work (services/jobs/submit/relay_handler.ts).
+ * @module
+ */
+import { type ActorId, actorId } from "../../runtime/ids.ts";
+import { ATOMIC_INSERTS_MAX } from "../../runtime/limits.ts";
+import type { Draft, Snapshot } from "../../runtime/snapshot.ts";
+import { decodeJob, draftOfState, JOB_KIND, queueOfLane } from "../job/codec.ts";
+import { isItem, type OpenSpec } from "../job/collect/list.ts";
+import type { JobChange, JobStep } from "../job/step.ts";
+import { RELAY_QUEUE, type RelayTask, relayTaskOf, withOrder } from "../job/submitting/relay.ts";
+import { entryOfNewJobs, ticketOf } from "./ids.ts";
+import type { Reservation } from "./page.ts";
+import { type IsOrdered, keyIdOf, takesPlace, takesPlaceAtOnce } from "./turns.ts";
+
+export interface ReservationTerms {
+  readonly isOrdered: IsOrdered;
+  /** How the ids of such an item's lists begin. */
+  readonly listKeyOf: (item: OpenSpec) => string;
+}
+
+/** The place that the relay `id` reserves for the job with `jobId`. */
+export function reservationOf(id: ActorId, jobId: ActorId): Reservation {
+  return [jobId, ticketOf(id), id];
+}
+
+/** (order.RV1) Gives the relays of this commit their places, which `holdNewJobs` then has join. */
+export function reservePlaces(
+  step: JobStep,
+  { context }: JobChange,
+  { isOrdered, listKeyOf }: ReservationTerms,
+): JobStep {
+  const drafts = step.carries?.inserts;
+  if (drafts === undefined || !drafts.some(isRelay)) return step;
+  if (drafts.length >= ATOMIC_INSERTS_MAX) return step;
+  const relays = drafts.flatMap((draft, at) => {
+    const job = isRelay(draft) ? decodeJob(draft as Snapshot) : undefined;
+    const task = job && relayTaskOf(job.spec);
+    if (!job || !task || !takesPlace(task.spec) || !isOrdered(task.spec.queue)) return [];
+    const isAtOnce = takesPlaceAtOnce(task.spec, context.nowMs);
+    // An item whose list takes its place when it is due may still join one that has a place.
+    return isAtOnce || isItem(task.spec) ? { at, job, task, isAtOnce } : [];
+  });
+  const inserts = [...drafts];
+  for (const [key, ofKey] of Map.groupBy(relays, ({ task }) => keyIdOf(task.spec))) {
+    // Lists fill, and a unique key goes to its first call, only if relays run in the order of their places.
+    const line = ofKey.some(({ isAtOnce }) => isAtOnce) &&
+      { concurrencyKey: `key-${ticketOf(key)}` };
+    for (const { at, job, task, isAtOnce } of ofKey) {
+      const { id } = drafts[at]!;
+      const place = isAtOnce && { place: reservationOf(id, jobIdOf(task, listKeyOf)) };
+      const spec = withOrder(job.spec, { after: entryOfNewJobs(context), ...place });
+      inserts[at] = draftOfState({ ...job, spec: { ...spec, ...line } }, id);
+    }
+  }
+  return { ...step, carries: { ...step.carries, inserts } };
+}
+
+function isRelay({ kind, index }: Omit<Draft, "shard">): boolean {
+  return kind === JOB_KIND && queueOfLane(index.lane) === RELAY_QUEUE;
+}
+
+/** For an item, that of the list which it may begin. An item's own id ends with the name of its submission. */
+function jobIdOf({ id, spec }: RelayTask, listKeyOf: ReservationTerms["listKeyOf"]): ActorId {
+  return isItem(spec) ? actorId(`${listKeyOf(spec)}@${id.slice(id.lastIndexOf("~") + 1)}`) : id;
+}
