@@ -5092,6 +5092,7 @@ export interface components {
                         /** @constant */
                         readonly restored: true;
                     }[];
+                    readonly submitOrder?: readonly (number | readonly (string | number)[])[];
                     readonly inner?: readonly (readonly (string | number)[])[];
                     /** @description JSON text. */
                     readonly status?: string;
@@ -5115,6 +5116,11 @@ export interface components {
                     readonly turn: number;
                     readonly idempotencyKey: string;
                 }[];
+                /**
+                 * @description Every node accepts `submitOrder` in `step` reports.
+                 * @constant
+                 */
+                readonly takesSubmitOrder?: true;
                 /** @constant */
                 readonly restoresStatus?: true;
                 readonly initialStatus?: string;
@@ -5364,6 +5370,11 @@ export interface components {
             readonly turn: number;
             readonly result: string;
             readonly submitted?: readonly components["schemas"]["WorkerCall"][];
+            readonly submitOrder?: readonly (number | readonly [
+                string,
+                number,
+                number
+            ])[];
             readonly inner?: readonly (readonly [
                 string,
                 number
@@ -5798,6 +5809,7 @@ export interface components {
                         /** @constant */
                         readonly restored: true;
                     }[];
+                    readonly submitOrder?: readonly (number | readonly (string | number)[])[];
                     readonly inner?: readonly (readonly (string | number)[])[];
                     /** @description JSON text. */
                     readonly status?: string;
@@ -5821,6 +5833,11 @@ export interface components {
                     readonly turn: number;
                     readonly idempotencyKey: string;
                 }[];
+                /**
+                 * @description Every node accepts `submitOrder` in `step` reports.
+                 * @constant
+                 */
+                readonly takesSubmitOrder?: true;
                 /** @constant */
                 readonly restoresStatus?: true;
                 readonly initialStatus?: string;
