@@ -48,7 +48,10 @@ export async function joinKey(
 }
 
 /** Resolves when the places of this outbox entry are in their keys (order.RV2). Rejects with `Fault`. */
-export async function awaitJoins({ system, clock }: Deps, entry: ActorId): Promise<void> {
+export async function awaitJoins(
+  { system, clock }: Pick<Deps, "clock"> & { readonly system: Pick<ActorSystem, "read"> },
+  entry: ActorId,
+): Promise<void> {
   const untilMs = clock.wallMs() + JOIN_MS_MAX;
   for (let pauseMs = 2; !isTold(ORDER_OUTBOX, await system.read(entry)); pauseMs *= 2) {
     if (clock.wallMs() >= untilMs) throw unreached();

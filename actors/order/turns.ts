@@ -103,7 +103,7 @@ function mayHavePlace(job: JobState): boolean {
 }
 
 /** Tells whether the next job of its unique key waits for it. That one may have a place already, so this one takes none. */
-export function isFollowed({ spec }: JobState): boolean {
+function isFollowed({ spec }: JobState): boolean {
   return spec.uniqueKey !== undefined && spec.observer !== undefined;
 }
 

@@ -243,6 +243,9 @@ function endOf(
     return { kind: "error", error: { name, message: cut(message) }, retryable };
   }
   if (submissions.size === 0) return outcome;
-  const calls = inSubmitOrder([...submissions.values()], steps.flatMap((step) => step[3] ?? []));
+  const calls = inSubmitOrder(
+    [...submissions.values()],
+    [...steps].flatMap((step) => step[3] ?? []),
+  );
   return { ...outcome, submissions: calls.map(({ submission }) => submission) };
 }

@@ -14,7 +14,6 @@ import type {
   AttemptOutcome,
   AttemptReports,
 } from "../../actors/job/attempt/attempt.ts";
-import { listKeyHash } from "../../actors/job/collect/receipts_driver.ts";
 import { DEADLINES } from "../../actors/deadline/behaviour.ts";
 import { JOB_KIND } from "../../actors/job/codec.ts";
 import type { JobState } from "../../actors/job/state.ts";
@@ -198,7 +197,6 @@ export class SimProcess {
       collects: () => false,
       cancelAfterOf: () => undefined,
       requiresKey: () => false,
-      listKeyOf: listKeyHash,
       keyRules: {
         inherits: () => false,
         isOrdered,

@@ -94,6 +94,7 @@ export const LAYERS: readonly Layer[] = [
       "actors/job/attempt/*.ts",
       "actors/job/retry_after.ts",
       "actors/job/submitting/submit_call.ts",
+      "actors/job/submitting/submit_order.ts",
       "runtime/*.ts",
       "runtime/memory/**",
       "mod.ts",

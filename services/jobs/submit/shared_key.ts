@@ -7,6 +7,7 @@ import type { JobMessage, JobReply, OnBehalfOf } from "../../../actors/job/messa
 import { isOwn } from "../../../actors/job/ownership.ts";
 import { owesSignals } from "../../../actors/job/waits/key_signal_state.ts";
 import { isWindingDown } from "../../../actors/job/waits/winding_down.ts";
+import type { Reserved } from "../../../actors/order/standing_driver.ts";
 import {
   decodeUniqueKey,
   draftOfUniqueKey,
@@ -25,7 +26,6 @@ import type { Snapshot } from "../../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { isOfKey, sharedKeyHash } from "../../../actors/unique/names_driver.ts";
 import { passOnSignals } from "../../../actors/unique/successor_driver.ts";
-import type { SubmissionDeps } from "./needs.ts";
 import { admitted } from "./room.ts";
 
 /** How long a request waits, in pauses, for a retry, or for the owner of a shard that moves or whose node died, ms. */
@@ -60,11 +60,12 @@ export const NEW_KEY: SharedKeyState = {
   job: null,
 };
 
-export interface SharedKeyDeps extends Pick<SubmissionDeps, "reserved"> {
+export interface SharedKeyDeps {
   readonly system: Pick<ActorSystem, "create" | "mayRefuseActors" | "read" | "ref">;
   readonly clock: Pick<Clock, "wallMs" | "after">;
-  /** As in `SubmissionDeps`. */
+  /** These two as in `SubmissionDeps`. */
   readonly areAccepted?: true;
+  readonly reserved?: Reserved | undefined;
 }
 
 export interface KeyQuery {
