@@ -43,7 +43,8 @@ export function deadlockRoute(deadlocks: Pick<Deadlocks, "check">): Route {
       if (record === undefined) return missing("job", id);
       const { running } = record.job;
       if (running?.number !== attempt || running.cancelling) return { running: false };
-      const why = await deadlocks.check(record, awaited.map((one) => actorId(one)));
+      const waiter = { id: actorId(id), job: record.job };
+      const why = await deadlocks.check(waiter, awaited.map((one) => actorId(one)));
       return why === undefined ? { running: true } : new Problem("deadlock", why);
     },
   });

@@ -5,8 +5,8 @@
  *     await queue.add("welcome", { to: "ann" }, { attempts: 3 });
  *     new Worker("mail", (job) => send(job.data.to), { connection });
  *
- * Invariants: bullmq.B1. It uses only what any program may use of the client and the worker. bullmq.B2. What it
- * approximates or refuses has a row in bullmq/differences.ts.
+ * Invariants: bullmq.B1. It uses only what any program may use of the client and the worker, except that it tells
+ * a processor's sandbox which attempt it runs. bullmq.B2. What it approximates or refuses has a row in bullmq/differences.ts.
  * @module
  */
 export { QueueBase, type QueueBase as MinimalQueue } from "./bullmq/queue_base.ts";

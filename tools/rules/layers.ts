@@ -105,6 +105,8 @@ export const LAYERS: readonly Layer[] = [
     files: ["sdk/typescript/bullmq.ts", "sdk/typescript/bullmq/**"],
     // (bullmq.B1)
     mayImport: [
+      "handler/attempt/real_timer.ts",
+      "handler/attempt/running_attempt.ts",
       "runtime/environment_driver.ts",
       "runtime/version.ts",
       "sdk/typescript/bullmq/**",

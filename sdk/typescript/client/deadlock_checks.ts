@@ -4,7 +4,6 @@
  * The waits of one attempt share their checks. A check that fails changes nothing, so older nodes do no harm.
  * @module
  */
-import type { RunningAttempt } from "../../../handler/attempt/running_attempt.ts";
 import { onAbort } from "./aborts.ts";
 import { segment } from "./address.ts";
 import { RefusedError } from "./failures.ts";
@@ -15,6 +14,13 @@ import { outsideTraces } from "./trace_context.ts";
 const FIRST_MS = 100;
 const EVERY_MS = 1_000;
 const AWAITED_MAX = 100;
+
+/** As in handler/attempt/running_attempt.ts, which browsers can't load. */
+interface RunningAttempt {
+  readonly jobId: string;
+  readonly attempt: number;
+  readonly after: (ms: number, run: () => void) => () => void;
+}
 
 type AttemptHolder = Record<symbol, { getStore(): RunningAttempt | undefined } | undefined>;
 
