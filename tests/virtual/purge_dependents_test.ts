@@ -113,7 +113,10 @@ for (const limit of [1, 500]) {
       await pass("2s");
     }
     const { counts } = await apply("purge", { ...QUEUED, limit });
-    assert.deepEqual([counts, ran, await states()], [all(6), [], {}]);
+    // The holder of the unique key stays until its child has ended.
+    assert.deepEqual([counts, ran], [{ matched: 6, done: 5, refused: 1 }, []]);
+    const rest = await apply("purge", { state: "cancelled" });
+    assert.deepEqual([rest.counts, ran, await states()], [all(1), [], {}]);
   });
 }
 

@@ -156,6 +156,23 @@ export const FLOW_SCENARIOS: Readonly<Record<string, Scenario>> = {
     await three!.job.remove({ removeChildren: false });
     return [between, await statesOf(scene, "p", "q", "q1", "q2", "r", "r1")];
   },
+  ...Object.fromEntries(
+    ["clean", "a count of 0", "a count of 1"].map((way): [string, Scenario] => [
+      `a failed child frees its parent when ${way} removes it`,
+      async (scene, flows) => {
+        const job = maker(scene);
+        const other = scene.queueWith({}, `${scene.name} other`);
+        await flows.add({ ...job("top", {}, job("bad")), queueName: other.name });
+        const count = Number(way.at(-1));
+        scene.worker(failsIfBad, way === "clean" ? {} : { removeOnFail: { count } });
+        if (count !== 0) await ended(scene, "bad");
+        if (count === 1) await scene.queue.add("bad", {});
+        if (way === "clean") await scene.queue.clean(0, 0, "failed");
+        await until(async () => await other.getJobState("top") !== "waiting-children");
+        return await other.getJobState("top");
+      },
+    ]),
+  ),
   async "a child leaves its parent"(scene, flows) {
     const job = maker(scene);
     const tree = await flows.add(job("top", {}, job("a"), job("b", {}, job("c"))));
