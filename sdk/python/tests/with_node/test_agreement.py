@@ -258,6 +258,31 @@ def test_unique(shared_rig: Rig) -> None:
     assert result_of(follower) == 6
 
 
+@pytest.mark.parametrize("rule", ["reject", "keep"])
+def test_a_unique_key_waits_for_an_undo(shared_rig: Rig, rule: str) -> None:
+    async def book(ctx: orrery.AsyncContext, _: None) -> None:
+        await ctx.step("hold", lambda: "wait", undo="act")
+        raise orrery.JobError("declined", retryable=False)
+
+    def undo_id() -> str | None:
+        jobs = client.jobs(name="act")
+        return next((job.id for job in jobs if job.raw.get("submittedBy") == ann.id), None)
+
+    client = shared_rig.client
+    unique: Any = {"key": uuid.uuid4().hex, "on_conflict": rule}
+    ann = shared_rig.start(book, unique=unique)
+    failure_of(ann)
+    until(undo_id)
+    undo = client.job(undo_id() or "")
+    until_waiting(undo, "go")
+    client.submit("echo", "cancelled", unique=unique).cancel()
+    bob = client.submit("echo", "bob", unique=unique)
+    result_of(client.submit("echo"))
+    assert not bob.get().finished
+    undo.signal("go")
+    assert result_of(bob) == "bob"
+
+
 def test_a_window_a_debounce_a_throttle_and_an_expiry(shared_rig: Rig) -> None:
     client, key = shared_rig.client, uuid.uuid4().hex
     result_of(client.submit("echo", unique={"key": key, "window": "1d"}))

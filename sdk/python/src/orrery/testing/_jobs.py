@@ -130,6 +130,8 @@ class Jobs:
             return None
         if job.is_finished:
             raise Refusal(409, f"the job is already {job.state}, so it takes no more signals")
+        if job.is_cancelling:
+            raise Refusal(409, "the job is being cancelled, so it takes no more signals")
         if len(job.history.mailbox) >= 1_000:
             raise Refusal(409, "the job's mailbox is full: it holds at most 1000 signals")
         if key is not None:
@@ -211,10 +213,9 @@ class Jobs:
             job.log.append(f"the job has ended with unread signals: {names}")
         if state == "completed":
             job.history.undos.clear()
-        if (follower := job.follower) is not None and not follower.is_finished:
-            follower.schedule(follower.agenda.now_ms)
         self._cancel_children(job.history)
         self._wind_up(job)
+        _release(job)
         on_finish, job.on_finish = job.on_finish, None
         if on_finish is not None:
             on_finish()
@@ -251,6 +252,8 @@ class Jobs:
             child_id = derived_id(job, "call-", wait.id, at)
             child = self.create(child_id, json.loads(terms["request"]), payloads[at], job)
             child.parent = job, wait
+            if not terms.get("detached"):
+                job.attached.add(child)
             wait.children.append(child)
             wait.unfinished += 1
         if wait.unfinished:
@@ -287,10 +290,9 @@ class Jobs:
         if history.undos:
             undo, job.is_undoing = history.undos.pop(), True
             undo_id = derived_id(job, "call-", "undo", len(history.undos))
-            self.create(undo_id, json.loads(undo["request"]), undo["payload"], job).parent = (
-                job,
-                None,
-            )
+            child = self.create(undo_id, json.loads(undo["request"]), undo["payload"], job)
+            child.parent = job, None
+            job.attached.add(child)
         elif job.parent is not None:
             job.is_wound_up = True
             parent, wait = job.parent
@@ -305,6 +307,19 @@ class Jobs:
             elif wait is not None and parent.history.open.get(wait.id) is wait:
                 self._call_children(parent, wait)
                 self.wake(parent)
+
+
+def _release(job: StoredJob) -> None:
+    """If the job is no longer at work, lets its key's next job start, and its parent's."""
+    if job.is_at_work:
+        return
+    follower, job.follower = job.follower, None
+    if follower is not None and not follower.is_finished:
+        follower.leader = None
+        follower.schedule(max(follower.first_due_ms, follower.agenda.now_ms))
+    if job.parent is not None:
+        job.parent[0].attached.discard(job)
+        _release(job.parent[0])
 
 
 def _log_missing_key(job: StoredJob) -> None:

@@ -74,7 +74,11 @@ class StoredJob:
     keys: list[tuple[str, str]] = field(default_factory=list)
     """The keys that were given with it, each after its kind."""
     follower: StoredJob | None = None
-    """The one further job of `queue-one`."""
+    """The next job of its unique key, which waits until it is no longer at work."""
+    leader: StoredJob | None = None
+    """The job whose follower it is, until that releases it."""
+    attached: set[StoredJob] = field(default_factory=set)
+    """Its attached children and undos that are at work."""
     signal_keys: dict[tuple[str, str], tuple[str, str | None]] = field(default_factory=dict)
 
     @property
@@ -89,6 +93,10 @@ class StoredJob:
     @property
     def is_finished(self) -> bool:
         return self.finished_ms is not None
+
+    @property
+    def is_at_work(self) -> bool:
+        return not self.is_finished or bool(self.attached or self.history.undos)
 
     @property
     def shown_state(self) -> JobState:

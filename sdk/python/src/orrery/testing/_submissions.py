@@ -38,6 +38,8 @@ def submit(
         if (earlier.request | blank, earlier.payload) != (request | blank, payload):
             raise Refusal(422, "the idempotency key was used for another request")
         return earlier, None
+    if earlier is not None and earlier.is_finished and earlier.leader is not None:
+        earlier = earlier.leader if earlier.leader.is_at_work else earlier
     if earlier is not None and (how := _deduplicate(jobs, earlier, request, payload)):
         return earlier, how
     if "id" in request:
@@ -45,7 +47,7 @@ def submit(
     if request.get("id") in jobs.by_id:
         raise Refusal(409, f"a job with the id {request['id']} exists", "id", id=request["id"])
 
-    follows = earlier is not None and kind == "unique" and _has_key(earlier)
+    follows = earlier is not None and kind == "unique" and _is_awaited(earlier)
     job_id = request.get("id") or new_id or ids.new_id()
     job = jobs.create(job_id, request, payload, earlier.agenda if earlier and follows else by)
     begin_list(jobs, job)
@@ -55,7 +57,7 @@ def submit(
         jobs.by_key[job_key] = job
         job.keys.append(job_key)
     if earlier is not None and follows:
-        earlier.follower = job
+        earlier.follower, job.leader = job, earlier
         job.schedule(math.inf)
     elif kind == "debounce":
         _debounce(job)
@@ -76,7 +78,8 @@ def _deduplicate(jobs: Jobs, job: StoredJob, request: dict[str, Any], payload: s
     due_ms = job.due_ms
     if "unique" in request:
         rule = request["unique"].get("onConflict", "reject")
-        if not _has_key(job) or (rule == "queue-one" and not is_untouched):
+        is_stopping = job.is_cancelling and not job.is_finished
+        if not _has_key(job) or is_stopping or (rule == "queue-one" and not is_untouched):
             return None
         if rule == "keep":
             _refuse_other_handler(job, request)
@@ -115,9 +118,16 @@ def _refuse_other_handler(job: StoredJob, request: dict[str, Any]) -> None:
 
 def _has_key(job: StoredJob) -> bool:
     window = job.request["unique"].get("window")
-    if window is None or job.state in ("failed", "cancelled"):
+    if window is None or job.state in ("failed", "cancelled") or job.leader is not None:
         return not job.is_finished
     return job.agenda.now_ms < moment_ms(window, job.created_ms)
+
+
+def _is_awaited(job: StoredJob) -> bool:
+    """Whether a new job of its unique key waits for it."""
+    window = job.request["unique"].get("window")
+    is_within = window is None or job.agenda.now_ms < moment_ms(window, job.created_ms)
+    return job.is_at_work and is_within
 
 
 def _debounce(job: StoredJob) -> None:
