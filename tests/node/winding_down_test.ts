@@ -11,7 +11,8 @@ const HANDLERS = {
     await ctx.step("hold", () => who, { undo: "release" });
     if (who === "ann") throw Object.assign(new Error("declined"), { retryable: false });
   } };`,
-  release: `export default { name: "release", isolation: "inline", run: (ctx) => ctx.waitFor("go") };`,
+  release:
+    `export default { name: "release", isolation: "inline", run: (ctx) => ctx.waitFor("go") };`,
 };
 const KEYS = [{ queue: "seats", concurrencyKey: "k" }, { unique: { key: "k" } }];
 const withoutRedis = !await hasRedis();
