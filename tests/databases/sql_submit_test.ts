@@ -509,7 +509,7 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     const ids = await app.value<string[]>(`
       select array_agg(orrery.submit('ledger', queue => 'line', concurrency_key => 'k',
         idempotency_key => case when n % 3 = 0 then 'line-' || n end,
-        options => case when n % 3 = 1 then jsonb_build_object('unique', jsonb_build_object('key', 'line-' || n))
+        options => case when n % 3 = 2 then jsonb_build_object('unique', jsonb_build_object('key', 'line-' || n))
           else '{}' end) order by n)
       from generate_series(1, 40) n`);
     await client.reach(ids.at(-1)!, "completed");
