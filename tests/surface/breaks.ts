@@ -41,7 +41,8 @@ const INTENDED: Readonly<Record<string, readonly RegExp[]>> = {
     / › pauseUndeclared( › =)?: was "never"/,
   ],
   imports: [
-    / › cancelDependents: is gone$/,
+    / › cancels?Dependents: is gone$/,
+    /^node.ts › .* › purge › .* › starts: is gone$/,
     / › replacedAtMs: is gone$/,
     / › JobCounts › type › warnings: is gone$/,
     / › needsVersion: /,
