@@ -10,7 +10,7 @@ import type { PlannedChange } from "./planned_job.ts";
 
 /** Its payload, a number, chooses its program (node/leaver.ts). */
 export const LEAVER = "leaver";
-export const LEAVERS_KEY = "leavers";
+const LEAVERS_KEY = "leavers";
 
 interface WindingDownPlan {
   readonly producers: readonly PlannedProducer[];
