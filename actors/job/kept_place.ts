@@ -30,7 +30,7 @@ export function resumesInPlace(job: JobState, atMs: number): boolean {
 }
 
 /** Tells whether the job's wait is short enough to keep a place, if it ends at `atMs` (place.KP2). */
-export function isShortWait({ attempts, createdAtMs }: JobState, atMs: number): boolean {
+function isShortWait({ attempts, createdAtMs }: JobState, atMs: number): boolean {
   return atMs - (attempts.at(-1)?.finishedAtMs ?? createdAtMs) <= KEPT_WAIT_MS_MAX;
 }
 

@@ -338,7 +338,8 @@ class Jobs implements JobService {
   }
 
   async purge(id: string, asked: RequestedBy = {}): Promise<PurgeOutcome> {
-    return isJobId(id) ? await purgeOne(this.#deps, id, askedBy(asked)) : { kind: "missing" };
+    const deps = { ...this.#deps, system: this.#system };
+    return isJobId(id) ? await purgeOne(deps, id, askedBy(asked)) : { kind: "missing" };
   }
 
   bulk(request: BulkRequest): Promise<BulkResult> {

@@ -74,6 +74,8 @@ Deno.test("a purge that breaks off after any write starts nothing, and its repet
       read: (id) => system.read(id),
       readAll: (...asked) => system.readAll(...asked),
       find: (query) => system.find(query),
+      tallies: (...asked) => system.tallies(...asked),
+      labelCounts: (...asked) => system.labelCounts(...asked),
       journal: (query) => system.journal(query),
       sweep: (query) => system.sweep(query),
       ref: (kind, id) => {

@@ -39,7 +39,7 @@ export const PURGED_MS = 0;
 /** What its track has instead: a time that has passed. */
 export const DELETED_MS = 1;
 /** In a track: nothing waits for the job. It was missing when the flow began, or 0.10.0 has stored its purge. */
-export const WAIVED_MS = 0;
+const WAIVED_MS = 0;
 
 /** Undefined: the node's job has not reported yet. */
 export function trackOf({ tracks }: Pick<FlowState, "tracks">, node: number): Track | undefined {

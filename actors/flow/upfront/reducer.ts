@@ -142,7 +142,7 @@ function reported(flow: FlowState, reports: readonly NodeReport[], nowMs: number
     placeMs,
     ...(priorities && { priorities }),
     ...totals,
-  }, { nowMs, repeats: flow.isMade && orphans.size > (flow.orphans?.length ?? 0) });
+  }, { nowMs, repeats: flow.isMade === true && orphans.size > (flow.orphans?.length ?? 0) });
   return carries === undefined ? step : { ...step, carries };
 }
 

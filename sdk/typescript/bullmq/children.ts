@@ -15,7 +15,6 @@ import { optionsIn } from "./job_fields.ts";
 import { Link, unless } from "./link.ts";
 import { shownIdOf } from "./names.ts";
 import type { JobsOptions, ParentKeys, ParentOptions } from "./options.ts";
-import type { Chosen } from "./removal.ts";
 
 /** The metadata with a job's prefix, queue and id as BullMQ writes them. Its flow keeps that after the job is gone. */
 export const KEY = "bullmq.key";
@@ -212,7 +211,7 @@ export async function removeUnprocessed(link: Link, job: StoredJob): Promise<voi
  */
 export async function removeEmptiedParents(
   link: Link,
-  jobs: readonly Chosen[],
+  jobs: readonly { readonly id: string; readonly isInFlow: boolean }[],
 ): Promise<void> {
   const going = new Set(jobs.flatMap(({ id, isInFlow }) => isInFlow ? id : []));
   if (going.size === 0) return;

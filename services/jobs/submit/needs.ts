@@ -21,7 +21,6 @@ export interface SubmissionDeps {
     | "create"
     | "createAll"
     | "find"
-    | "labelCounts"
     | "mayRefuseActors"
     | "read"
     | "readAll"

@@ -224,9 +224,10 @@ export class Promises {
       // A callback that is to run again gives way to that of its flow's next run.
       const isReplaced = id.includes("/~callback") &&
         (may.includes("repeat") || old?.waiting?.reason === "flow-parents");
+      const isOrphan = may.includes("delete") && job["cancelledBy"] === "(purged parent)";
       // A child goes with its parent, when that fails or begins anew.
       this.scene.check(
-        may.includes("cancel") || job.submittedBy || isReplaced,
+        may.includes("cancel") || job.submittedBy || isReplaced || isOrphan,
         "cancelled",
         `nobody has cancelled ${id}`,
       );
