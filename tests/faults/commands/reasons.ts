@@ -315,6 +315,11 @@ export async function lift(
       scene.times.delete(parent.id);
       await scene.send(`POST ${pathOf(parent)}/retry`);
       await promises.check(["repeat"]);
+    } else if (parent === undefined && scene.find("subject")?.upfront?.waiting) {
+      // A job that was retried after its parent's purge waits until that dependency is removed.
+      scene.hasParent = false;
+      await scene.send("DELETE /flow/f/parents?job=subject&parent=parent");
+      await promises.check();
     }
   }
 }
