@@ -130,7 +130,7 @@ function unique(gate: Of<"unique">, found: KeyLookup, { nowMs, runAtMs }: Time):
     return { kind: "admit", holder: { dueAtMs: runAtMs, ...newWindow, ...behind(found, nowMs) } };
   }
   // What is left of a job that has ended, and holds its key for a window, is its outcome.
-  const isStopping = found.isStopping && (job.finishedAtMs === null || isPassingOn(job));
+  const isStopping = job.finishedAtMs === null ? found.isStopping : isPassingOn(job);
   if (holder.takesSignals) {
     return isStopping && gate.onConflict !== "reject"
       ? { kind: "wait-for-end" }

@@ -110,8 +110,15 @@ function whyTaken(
     readonly nowMs: number;
   },
 ): string | null {
-  if (snapshot === null || snapshot.id === id) return null;
+  if (snapshot === null) return null;
   const job = decodeJob(snapshot);
+  if (snapshot.id === id) {
+    // For its signals, it is shown as the holder even if it has ended before the key was free.
+    const isBehind = holder?.after !== undefined && job.startedAtMs === null && keepsSignals(job);
+    return isBehind
+      ? "its unique key is held by the job before it: wait for that job's undos and children to end"
+      : null;
+  }
   const who = isOwn(job, onBehalfOf) ? `job ${snapshot.id}` : "a job in another namespace";
   if (job.finishedAtMs === null) {
     return `its unique key is held by ${who}: wait for that job to finish, or cancel it`;

@@ -240,3 +240,79 @@ Deno.test("the signals behind a failure are handled after its undo, also those t
   await pass("5m");
   assert.deepEqual(done, ["bad", "released", "tea", "jam"]);
 });
+
+/** Until the result is called, no receipt can be read. So no job gets a successor, or hears of its key's next job. */
+function failReceipts(store: ReturnType<typeof shop>["world"]["store"]): () => void {
+  const load = store.load.bind(store);
+  store.load = (ids, options) =>
+    ids.some((id) => /@.+@unique$/.test(id))
+      ? Promise.reject(new Fault("store.load", "unavailable", { message: "it fails as planned" }))
+      : load(ids, options);
+  return () => void (store.load = load);
+}
+
+/** Its first cart fails without reading a signal, and that cart's undo takes two minutes. */
+function undoingShop(declared: Json = {}) {
+  const done: unknown[] = [];
+  let carts = 0;
+  async function run(ctx: HandlerContext) {
+    if (await ctx.step("count", () => ++carts) === 1) {
+      await ctx.step("book", () => null, { undo: { name: "release" } });
+      throw Object.assign(new Error("declined"), { retryable: false });
+    }
+    for (let round = 0;; round++) {
+      const body = await ctx.waitFor("add", { timeout: "1m" });
+      if (body === undefined) return;
+      await ctx.step("save", () => void done.push(body), { key: round });
+    }
+  }
+  async function release(ctx: HandlerContext) {
+    await ctx.sleep("2m");
+    await ctx.step("release", () => void done.push("released"));
+  }
+  return { ...signalShop({ cart: { run, ...declared }, release }), done };
+}
+
+Deno.test("kept signals that have gone to a job which is then cancelled go to no second one", async () => {
+  const { add, ask, job, pass, done, world: { store } } = undoingShop();
+  const keeper = await add(1);
+  await pass("5s");
+  const mend = failReceipts(store);
+  await ask(`DELETE /job/${(await add(2)).id}`);
+  assert.equal((await job(keeper.id)).signals.unread, 1);
+  await add(3);
+  mend();
+  await pass("5m");
+  assert.deepEqual(done, ["released", 3]);
+});
+
+Deno.test("a job that has expired with signals behind an undo is retried only after that undo", async () => {
+  const { add, ask, job, pass, done } = undoingShop({ expires: "10s" });
+  await add(1);
+  await pass("5s");
+  const { id } = await add(2);
+  await pass("30s");
+  const { state, signals } = await job(id);
+  assert.deepEqual([state, signals.unread], ["cancelled", 2]);
+  const { code, detail } = await ask(`POST /job/${id}/retry`, {});
+  await pass("2m");
+  assert.deepEqual([code, done], [409, ["released"]]);
+  assert.match(detail, /undos and children/);
+  assert.equal((await ask(`POST /job/${id}/retry`, {})).code, 200);
+  await pass("5m");
+  assert.deepEqual(done, ["released", 1, 2]);
+});
+
+Deno.test("a job that has failed absorbs no submission while its successor is on its way", async () => {
+  const { addAll, delay, job, pass, broken, world: { store } } = shop();
+  broken.add(1);
+  const id = await addAll([1, 2]);
+  const mend = failReceipts(store);
+  await pass("5s");
+  const submitted = delay("0s", { unique: { key: "k", onConflict: "keep" } });
+  await pass("1s");
+  mend();
+  await pass("5s");
+  const { state, signals } = await job(id);
+  assert.deepEqual([state, (await submitted).id], ["failed", signals.successor]);
+});
