@@ -100,7 +100,7 @@ function hashWith(hash: number, unit: number): number {
   return Math.imul(hash ^ unit, 0x01000193);
 }
 
-/** Tells whether this is the id of a collected list. No other job's id has that form (actors/job/collect/list_ids.ts). */
+/** Tells whether this is the id of a collected list. No other job's id has that form (actors/job/collect/variant_driver.ts). */
 export function isListId(id: string): boolean {
   return /^c[\w-]{43}@[^@/]+$/.test(id);
 }
