@@ -31,20 +31,27 @@ export function deadlockRoute(deadlocks: Pick<Deadlocks, "check">): Route {
     tag: "jobs",
     summary: "Check that a running job can go on although it waits for other jobs",
     description: "Libraries send this every second while a handler waits for a job's result. " +
-      "It stores nothing, but the job counts as waiting in the checks of others for 2.5 s.",
+      "It stores nothing, but if the key has the scope `write` or `work`, the job counts as " +
+      "waiting in the checks of others for 2.5 s.",
     params: z.strictObject({ id: jobId }),
     body: { schema: requestSchema },
     responses: {
       200: { description: "No deadlock is known", schema: answerSchema },
       409: { description: "None of the awaited jobs can end while this one waits" },
     },
-    handle: async ({ params: { id }, body: { attempt, awaited } }, { jobs }) => {
+    handle: async ({ params: { id }, body: { attempt, awaited } }, { jobs, principal }) => {
       const record = await jobs.get(id);
       if (record === undefined) return missing("job", id);
       const { running } = record.job;
       if (running?.number !== attempt || running.cancelling) return { running: false };
+      // A job outside the key's namespaces is like a missing one, for which no wait lasts.
+      for (const one of principal.namespaces === null ? [] : awaited) {
+        if (await jobs.get(one) === undefined) return { running: true };
+      }
+      // A wait that counts can get another one refused, which a reader must not bring about.
+      const counts = principal.scopes.has("write") || principal.scopes.has("work");
       const waiter = { id: actorId(id), job: record.job };
-      const why = await deadlocks.check(waiter, awaited.map((one) => actorId(one)));
+      const why = await deadlocks.check(waiter, awaited.map((one) => actorId(one)), { counts });
       return why === undefined ? { running: true } : new Problem("deadlock", why);
     },
   });

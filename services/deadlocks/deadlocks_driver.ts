@@ -69,18 +69,22 @@ export class Deadlocks {
     this.#channel = options.nodes.channel("jobs/waiters", () => this.#answer());
   }
 
-  /** The handler of the running `job` awaits these jobs. Resolves with why they can never end, if so. Rejects with `Fault`. */
+  /**
+   * The handler of the running `job` awaits these jobs. Resolves with why they can never end, if so. Rejects with `Fault`.
+   * Without `counts`, the checks of other waits learn nothing of this one.
+   */
   async check(
     { id, job }: { readonly id: ActorId; readonly job: JobState },
     awaited: readonly ActorId[],
+    { counts }: { readonly counts: boolean },
   ): Promise<string | undefined> {
     const waiter = { id, attempt: job.running!.number, awaited, holds: this.#placesOf(job) };
     const entry = { waiter, untilMs: Infinity };
-    this.#waiters.set(id, entry);
+    if (counts) this.#waiters.set(id, entry);
     const check = this.#lastCheck.then(async () => {
       let needs: string | undefined;
       try {
-        return needs = await findDeadlock(waiter, this.#scene());
+        return needs = await findDeadlock(waiter, this.#scene(waiter));
       } finally {
         entry.untilMs = needs === undefined ? this.#options.clock.monotonicMs() + COUNTS_MS : -1;
       }
@@ -115,15 +119,15 @@ export class Deadlocks {
     return new Map([...await this.#others.answers, [nodes.self, this.#answer()]]);
   }
 
-  #scene(): Scene {
+  #scene(asker: Waiter): Scene {
     const { system, jobs } = this.#options;
     const read = new Map<ActorId, Promise<JobState | undefined>>();
     const answers = this.#answers();
     // Behind a load balancer, several nodes know a waiter.
-    const waiters = answers.then((all) => [
-      ...new Map(all.values().flatMap((one) => one?.waiters ?? []).map((one) => [one.id, one]))
-        .values(),
-    ]);
+    const waiters = answers.then((all) => {
+      const known = [...all.values().flatMap((one) => one?.waiters ?? []), asker];
+      return [...new Map(known.map((one) => [one.id, one])).values()];
+    });
     return {
       job: (id) => read.getOrInsertComputed(id, async () => ownJob(await system.read(id), {})),
       waiters: () => waiters,
