@@ -330,6 +330,20 @@ Deno.test("a unique job that has ended before the client's repetition runs once,
   }
 });
 
+Deno.test("a repetition finds its unique job although another handler has the key by now", async () => {
+  const node = setup({ pause: "6s" });
+  const unique = { key: "k", onConflict: "keep" } as const;
+  node.mishaps.push(lostAfter(async () => {
+    await node.time.pass("1s");
+    await operatorOf(node).submit("other", null, { unique, delay: "1h" });
+  }));
+  const job = await node.client.submit("work", "once", { unique });
+  assert.equal((await job.get()).payload, "once");
+  node.mishaps.push(requestLost);
+  await assert.rejects(node.client.submit("work", "new", { unique }), { status: 409 });
+  assert.deepEqual(node.runs, ["once"]);
+});
+
 Deno.test("a displaced job doesn't come back with the client's repetition", async () => {
   const node = setup({ pause: "6s" });
   const unique = { key: "k", onConflict: "keep", ifDelayed: "replace" } as const;

@@ -158,13 +158,15 @@ async function trySubmit(
       (deps.queues.isPaused(job.spec.queue) || deps.queues.pauses.over(job.spec))
     ? { kind: "merge", dueAtMs: found.holder.dueAtMs }
     : decided;
+  const admits = verdict.kind === "admit";
+  const known = tried && await outcomeOfOtherTry(deps, gated, { tried, found, state: job, admits });
+  // Any other outcome is inferred from the key's holder, and so may be that of a refused try.
+  if (known?.kind === "replayed") return known;
   if (job !== null && job.spec.name !== spec.name && !gate.shared && leavesOneJob(verdict)) {
     const why = `a job of ${job.spec.name} has this key, so only one of it and ${spec.name} ` +
       `would run. Put the handler's name into the key, or add ${gate.mode}.shared: true`;
     return { kind: "key-held", id: found.job!.id, why, unshared: gate.mode }; // (submit.U9)
   }
-  const admits = verdict.kind === "admit";
-  const known = tried && await outcomeOfOtherTry(deps, gated, { tried, found, state: job, admits });
   if (known) return known;
   switch (verdict.kind) {
     case "admit": {
