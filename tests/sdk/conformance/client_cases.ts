@@ -161,6 +161,22 @@ export const CLIENT_CASES: Record<string, (at: ClientScene) => Promise<void>> = 
     }
   },
 
+  async "a unique job that has ended before the repetition of its submission runs once"(at) {
+    const { balancer, scene } = at;
+    const requests = dropNextAnswer(at);
+    const { drops } = balancer;
+    balancer.drops = (request, answer, status) => {
+      if (!drops(request, answer, status)) return false;
+      const ended = scene.ends(JSON.parse(answer).id).then(() => {});
+      balancer.holds = () => ended;
+      return true;
+    };
+    const id = await submit(at, "echo", "ended", { uniqueKey: scene.name("ended") });
+    balancer.holds = () => {};
+    assert.equal((await scene.job(id)).state, "completed");
+    assert.deepEqual([requests(), await countWith(at, "ended")], [2, 1]);
+  },
+
   async "many submissions whose answer is lost create each job once"(at) {
     const requests = dropNextAnswer(at);
     const jobs = [{}, { id: at.scene.name("bulk") }, {}].map((own) => job(at, "echo", "bulk", own));
