@@ -52,9 +52,6 @@ type tryOutput struct {
 
 	ctx        *watchedContext // the one that its function gets
 	wasRefused bool            // the log says that something it saved or submitted was
-
-	ownDeadlines      map[<-chan struct{}]context.Context // the contexts of its chunks that have an earlier deadline than ctx
-	isPastOwnDeadline bool                                // one of them had run out when its function returned a result
 }
 
 type tryOutputKey struct{}
@@ -81,7 +78,6 @@ func (a *attempt) emit(ctx context.Context, try *tryOutput, text string, invalid
 	}
 	try.last = stream.add(streamEntry{Name: step.name, Turn: step.turn, Value: text})
 	noteChunks(step)
-	try.noteOwnDeadline(ctx)
 	return stream.awaitRoom()
 }
 

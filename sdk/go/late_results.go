@@ -2,7 +2,6 @@ package orrery
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 )
@@ -19,28 +18,6 @@ func noteChunks(step *runningStep) {
 	for ; step != nil; step = step.outer {
 		step.output.hasChunks = true
 	}
-}
-
-// noteOwnDeadline remembers the context of a chunk if the step's function has given it a deadline. The caller holds a.mu.
-func (try *tryOutput) noteOwnDeadline(ctx context.Context) {
-	own, hasOwn := ctx.Deadline()
-	if given, hasGiven := try.ctx.Context.Deadline(); !hasOwn || hasGiven && !own.Before(given) {
-		return
-	}
-	if try.ownDeadlines == nil {
-		try.ownDeadlines = map[<-chan struct{}]context.Context{}
-	}
-	try.ownDeadlines[ctx.Done()] = ctx
-}
-
-// hasPassedOwnDeadline doesn't count contexts that were cancelled in time, as they all are when their work is done.
-func (try *tryOutput) hasPassedOwnDeadline() bool {
-	for _, ctx := range try.ownDeadlines {
-		if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-			return true
-		}
-	}
-	return false
 }
 
 // whyStopped returns the cause with which the context of a try has ended, or nil.
@@ -127,7 +104,6 @@ func (a *attempt) judgeResult(step *runningStep) error {
 	defer a.mu.Unlock()
 	cause := step.cutShortBy()
 	if cause == nil || step.isAbandoned {
-		step.output.isPastOwnDeadline = !step.keepsLateResult && step.output.hasPassedOwnDeadline()
 		return nil
 	}
 	line := fmt.Sprintf("the step %q returned after it was told to stop. "+
@@ -141,13 +117,4 @@ func (a *attempt) judgeResult(step *runningStep) error {
 	}
 	a.worker.queueLogLine(a, line+". To store such a result, "+keepIt)
 	return cause
-}
-
-// logOwnDeadline is called when the step's result is stored. The caller holds a.mu.
-func (a *attempt) logOwnDeadline(step *runningStep) {
-	if step.output.isPastOwnDeadline {
-		a.worker.queueLogLine(a, fmt.Sprintf("the step %q has emitted with a context of its own, and returned after that had timed out. "+
-			"Its result may be half an answer, but it is stored, so a retry doesn't run the step again. "+
-			"To fail the try, return that context's error. To keep such results without this warning, %s", step.name, keepIt))
-	}
 }

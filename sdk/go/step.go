@@ -395,7 +395,6 @@ func (a *attempt) endStep(step *runningStep, isStored bool) {
 	defer a.mu.Unlock()
 	a.steps.usesOf(step.name).running = false
 	if isStored {
-		a.logOwnDeadline(step)
 		a.logIfStoredLate(step)
 		a.received.noteResult(step.use(), step.position)
 		a.stepErrors.noteCompletion(step)

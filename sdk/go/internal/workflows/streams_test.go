@@ -99,32 +99,20 @@ func TestAnInterruptedWorkersChunksAreTakenBack(t *testing.T) {
 	equal(t, status, `"writing"`)
 }
 
-func TestATimeoutInsideAStepThatEmitsIsLogged(t *testing.T) {
+func TestAResultAfterATimeoutInsideItsStepIsStored(t *testing.T) {
 	s := newScene(t)
 	s.start(func(ctx context.Context) (string, error) {
-		for _, name := range []string{"whole", "half"} {
-			if _, err := orrery.Step(ctx, name, func(ctx context.Context) (string, error) {
-				timeout := map[string]time.Duration{"whole": time.Hour, "half": 20 * time.Millisecond}[name]
-				own, cancel := context.WithTimeout(ctx, timeout)
-				defer cancel()
-				derived, stop := context.WithCancel(own)
-				defer stop()
-				_ = orrery.Emit(derived, name)
-				if name == "half" {
-					<-derived.Done()
-				}
-				_ = orrery.Emit(ctx, "end")
-				return s.effect(name)(ctx)
-			}); err != nil {
-				return "", err
-			}
-		}
-		return "", nil
+		return orrery.Step(ctx, "half", func(ctx context.Context) (string, error) {
+			own, cancel := context.WithTimeout(ctx, 20*time.Millisecond)
+			defer cancel()
+			_ = orrery.Emit(own, "half")
+			<-own.Done()
+			return s.effect("half")(ctx)
+		})
 	})
 	s.awaitEnd(orrery.StateCompleted)
 	equal(t, s.count("half"), 1)
-	equal(t, strings.Contains(s.log(), `"half" has emitted with a context of its own`), true)
-	equal(t, strings.Contains(s.log(), `"whole"`), false)
+	equal(t, strings.Contains(s.log(), `"half"`), false)
 }
 
 // startLateAnswer starts a job whose step emits its count, and then that count negated. The first
