@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-import ssl
 import math
+import ssl
 import time
 from collections.abc import Generator, Iterable, Iterator, Mapping, Sequence
 from concurrent import futures
