@@ -14,7 +14,7 @@ import {
   RESTART_AT_MS,
 } from "../../actors/job/attempt/postponement.ts";
 import type { SubmitCall } from "../../actors/job/submitting/submit_call.ts";
-import { BACKOFF, type WaitRequest } from "../../actors/job/attempt/waits.ts";
+import type { WaitRequest } from "../../actors/job/attempt/waits.ts";
 import {
   type AttemptNews,
   type AttemptOutcome,
@@ -335,7 +335,7 @@ export class Attempt implements StepHost, CheckpointHost {
   /** A job may be waiting for what it has submitted. */
   #logSubmitted(outcome: AttemptOutcome): void {
     if (this.#submitted?.kind !== "submit" || outcome.kind !== "interrupted") return;
-    if (!outcome.waits?.awaited.some((id) => !id.endsWith(BACKOFF))) return;
+    if (!outcome.waits?.awaited.some((id) => !id.startsWith("sleep:"))) return;
     const job = JSON.stringify(JSON.parse(this.#submitted.request).name);
     this.#write(
       `the job waits, but ${job} from ctx.submit is only created when the job completes. To start ` +

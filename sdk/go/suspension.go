@@ -103,7 +103,7 @@ func (ws *waits) mayEndAtOnce(report reportBody) bool {
 // logTrapsOfWaiting is called before a suspension, with a.mu. It names what may make the job wait in vain.
 func (a *attempt) logTrapsOfWaiting() {
 	awaited := slices.DeleteFunc(slices.Clone(a.waits.pending), func(w *wait) bool { return w.lost || w.backoff != nil })
-	if len(awaited) > 0 && a.newJob != "" {
+	if a.newJob != "" && slices.ContainsFunc(awaited, func(w *wait) bool { return w.use.kind != "sleep" }) {
 		a.worker.queueLogLine(a, fmt.Sprintf("the job waits, but %q from SubmitOnCompletion is only created when the job completes. "+
 			"To start it now, use Call, or StartCall with Detached if you don't need its result", a.newJob))
 	}

@@ -197,16 +197,20 @@ Deno.test("the log tells of a signal that the loser of a race has taken", async 
   }
 });
 
-Deno.test("the log says once that a waiting job's submissions don't exist yet", async () => {
-  const { job, log } = await start({
-    main: async (ctx) => {
-      await ctx.submit("noop", null);
-      await ctx.sleep("1m");
-      await ctx.sleep("1m");
-    },
-  });
-  await job.result();
-  assert.match(await log(), /^the job waits, but "noop" from ctx.submit is only created .*$/);
+Deno.test("the log says once that a waiting job's submissions don't exist yet, unless it only sleeps", async () => {
+  for (const sleeps of [false, true]) {
+    const { job, log } = await start({
+      main: async (ctx) => {
+        await ctx.submit("noop", null);
+        for (const name of "ab") {
+          await (sleeps ? ctx.sleep("1m", { name }) : ctx.waitFor(name, { timeout: "1m" }));
+        }
+      },
+    });
+    await job.result();
+    const line = /^the job waits, but "noop" from ctx.submit is only created .*$/;
+    assert.match(await log(), sleeps ? /^$/ : line);
+  }
 });
 
 Deno.test("neither a replay nor a retry sets a status back", async () => {

@@ -555,11 +555,12 @@ const SUBMIT: Action = { op: "submit", name: `${PREFIX}echo`, payload: 1 };
 
 const SUBMISSIONS: Rules = {
   "a wait after one gets a notice, once": {
-    code: [[SUBMIT, WAIT, WAIT]],
+    code: [[SUBMIT, echo(1, "a"), echo(2, "b")]],
     ran: "",
     notices: [/the job waits, but "[^"]*echo" from .* is only created when the job completes/],
   },
-  "a wait before one gets none": { code: [[WAIT, SUBMIT]], ran: "" },
+  "a sleep after one gets none": { code: [[SUBMIT, WAIT]], ran: "" },
+  "a wait before one gets none": { code: [[echo(1), SUBMIT]], ran: "" },
 };
 
 export const TABLE: Readonly<Record<string, Rules>> = {

@@ -298,10 +298,10 @@ class Attempt:
     def void_passed_patches(self) -> bool:
         return self.steps.patches.void_passed_over()
 
-    def note_waiting(self, only_for_backoffs: bool) -> None:
+    def note_waiting(self, only_sleeps: bool) -> None:
         """The job is about to be suspended for its waits."""
         self.restore_status()
-        if self._calls is not None and not only_for_backoffs:
+        if self._calls is not None and not only_sleeps:
             self._calls.explain_delay()
 
     def returned(self, result: object) -> None:

@@ -47,7 +47,7 @@ class _Attempt(AttemptState, Protocol):
     @property
     def step_errors(self) -> StepErrors: ...
     def void_passed_patches(self) -> bool: ...
-    def note_waiting(self, only_for_backoffs: bool) -> None: ...
+    def note_waiting(self, only_sleeps: bool) -> None: ...
 
 
 class Waits:
@@ -287,7 +287,7 @@ class Waits:
         )
         if is_idle and len(begin) == len(unsent) and not may_have_signal:
             self.lost_signals.note_rest()
-            attempt.note_waiting({wait.id for wait in self._backoffs}.issuperset(awaited))
+            attempt.note_waiting(all(wait_id.startswith("sleep:") for wait_id in awaited))
             attempt.suspend({"kind": "waiting", **report})
         elif is_idle or unsent or (awaited and time.monotonic() >= self.ask_at):
             self._reporting = True
