@@ -98,7 +98,7 @@ export interface paths {
         readonly put?: never;
         /**
          * Check that a running job can go on although it waits for other jobs
-         * @description Libraries send this every second while a handler waits for a job's result. It stores nothing, but the job counts as waiting in the checks of others for 2.5 s.
+         * @description Libraries send this every second while a handler waits for a job's result. It stores nothing, but if the key has the scope `write` or `work`, the job counts as waiting in the checks of others for 2.5 s.
          */
         readonly post: operations["checkDeadlock"];
         readonly delete?: never;
