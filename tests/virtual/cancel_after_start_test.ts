@@ -139,28 +139,29 @@ Deno.test("a deadline's error says if the handler declares a longer one, also af
 });
 
 for (const change of ["lowered", "removed", "kept"] as const) {
-  Deno.test(`a schedule's run tells of its old cancelAfter unless that is kept: ${change}`, async () => {
-    const { ask, job, pass, workerOf } = await deadlineNode();
-    await workerOf("w", { handlers: [{ name: "greet", sla }] }).poll();
-    await pass(2_000);
-    await ask("PUT /schedule/s", { cron: "0 2 * * *", job: { name: "greet" } });
-    const next = { lowered: { sla: { cancelAfter: "1s" } }, removed: {}, kept: { sla } }[change];
-    await pass(120_000);
-    const worker = workerOf("new", { handlers: [{ name: "greet", ...next }], leaseMs: 60_000 });
-    await worker.poll();
-    await pass(2_000);
-    await ask("POST /schedule/s/trigger");
-    const attempt = only(await worker.poll());
-    await pass(SPAN_MS + 2_000);
-    await worker.report(attempt, { kind: "cancelled" });
-    const id = String(attempt.jobId);
-    const { error } = await job(id);
-    const log = JSON.stringify(await ask(`GET /job/${encodeURIComponent(id)}/logs`));
-    assert.equal(error?.name, "JobDeadlineExceeded");
-    assert.equal(
-      /declares no such time.*schedule s again/.test(error.message),
-      change === "removed",
-    );
-    assert.equal(/outlasted the 1s that greet.*schedule s again/.test(log), change === "lowered");
-  });
+  for (const isOwn of [false, true]) {
+    const whose = isOwn ? "its own" : "its handler's present";
+    Deno.test(`a schedule's run has ${whose} cancelAfter, and no warning: ${change}`, async () => {
+      const { ask, job, pass, workerOf } = await deadlineNode();
+      await workerOf("w", { handlers: [{ name: "greet", sla }] }).poll();
+      await pass(2_000);
+      const own = isOwn && { sla };
+      await ask("PUT /schedule/s", { cron: "0 2 * * *", job: { name: "greet", ...own } });
+      const next = { lowered: { sla: { cancelAfter: "1s" } }, removed: {}, kept: { sla } }[change];
+      await pass(120_000);
+      const worker = workerOf("new", { handlers: [{ name: "greet", ...next }], leaseMs: 60_000 });
+      await worker.poll();
+      await pass(2_000);
+      await ask("POST /schedule/s/trigger");
+      const attempt = only(await worker.poll());
+      await pass(SPAN_MS + 2_000);
+      await worker.report(attempt, { kind: "cancelled" });
+      const id = String(attempt.jobId);
+      const message = (await job(id)).error?.message ?? "";
+      const log = JSON.stringify(await ask(`GET /job/${encodeURIComponent(id)}/logs`));
+      const span = isOwn ? "20s" : { lowered: "1s", removed: undefined, kept: "20s" }[change];
+      assert.equal(/of (\w+) ran out/.exec(message)?.[1], span);
+      assert.doesNotMatch(message + log, /declares/);
+    });
+  }
 }

@@ -12,7 +12,7 @@ import type { JobSpec } from "../spec.ts";
 import type { JobState } from "../state.ts";
 import { type JobChange, type JobStep, withLogLine, withState } from "../step.ts";
 import { DEADLINE_ERROR_NAME } from "./cancel_after.ts";
-import { cancelAtMs, firstChanceMs, isCancelledByDeadline } from "./cancel_time.ts";
+import { firstChanceMs, isCancelledByDeadline } from "./cancel_time.ts";
 
 /** The `sla.cancelAfter` that the job's handler declares, ms. */
 export type DeclaredCancelAfter = (job: Pick<JobSpec, "name" | "queue">) => number | undefined;
@@ -21,64 +21,43 @@ interface DeadlineTerms {
   readonly cancelAfterOf: DeclaredCancelAfter;
 }
 
-/** Says in the error of a job that its deadline has cancelled if its handler allows more time by now, or any. */
+/** Says in the error of a job that its deadline has cancelled if its handler allows more time by now. */
 export function explainDeadline(
   step: JobStep,
   { before }: JobChange,
-  { cancelAfterOf }: DeadlineTerms,
+  terms: DeadlineTerms,
 ): JobStep {
   const { error, spec } = step.state;
-  const keptMs = spec.sla.cancelAfterMs;
-  if (keptMs === undefined || !isNewlyLate(error, before)) return step;
-  const declaredMs = cancelAfterOf(spec);
-  const note = declaredMs === undefined
-    ? spec.scheduleId && `${spec.name} declares no such time, but ${scheduleNote(spec)}`
-    : declaredMs > keptMs && longerNote(spec, declaredMs);
-  if (!note) return step;
+  if (!isNewlyLate(error, before)) return step;
+  const note = longerNote(spec, terms);
+  if (note === undefined) return step;
   const message = `${error.message}. ${note}`;
   return withState(step, { ...step.state, error: { ...error, message } });
 }
 
-/**
- * Logs that a job has another time than its handler declares: when it is retried after a shorter one has cancelled it,
- * and when a schedule's run has outlasted the handler's.
- */
+/** Logs that a job is retried with the time that has cancelled it, although its handler declares a longer one. */
 export function logKeptDeadline(
   step: JobStep,
   { before, context }: JobChange,
-  { cancelAfterOf }: DeadlineTerms,
+  terms: DeadlineTerms,
 ): JobStep {
   const { spec, finishedAtMs } = step.state;
   const keptMs = spec.sla.cancelAfterMs;
-  if (keptMs === undefined || (finishedAtMs === null) === (before.finishedAtMs === null)) {
-    return step;
-  }
-  const declaredMs = cancelAfterOf(spec) ?? keptMs;
-  const logged = (text: string) =>
-    withLogLine(step, `${new Date(context.nowMs).toISOString()} the job ${text}`);
-  const kept = writtenDuration(keptMs);
-  if (finishedAtMs === null) {
-    if (declaredMs <= keptMs || !isCancelledByDeadline(before)) return step;
-    return logged(`has an sla.cancelAfter of ${kept}. ${longerNote(spec, declaredMs)}`);
-  }
-  if (!spec.scheduleId || declaredMs >= keptMs) return step;
-  if (finishedAtMs <= (cancelAtMs(before) ?? Infinity) - keptMs + declaredMs) return step;
-  return logged(
-    `has outlasted the ${writtenDuration(declaredMs)} that ${spec.name} declares, because it ` +
-      `had ${kept}: ${scheduleNote(spec)}`,
-  );
+  const isRetried = finishedAtMs === null && before.finishedAtMs !== null;
+  if (keptMs === undefined || !isRetried || !isCancelledByDeadline(before)) return step;
+  const note = longerNote(spec, terms);
+  if (note === undefined) return step;
+  const text = `the job has an sla.cancelAfter of ${writtenDuration(keptMs)}. ${note}`;
+  return withLogLine(step, `${new Date(context.nowMs).toISOString()} ${text}`);
 }
 
-function longerNote({ name }: JobSpec, declaredMs: number): string {
-  return `${name} declares ${writtenDuration(declaredMs)}, but a ` +
-    "job keeps the time with which it was accepted, also in a retry, and so does a schedule. " +
-    "Unless its own sla names the shorter time, submit the job or store the schedule again to " +
-    "get the handler's";
-}
-
-function scheduleNote({ scheduleId }: JobSpec): string {
-  return "a schedule keeps the sla.cancelAfter with which it was stored, also one from its " +
-    `handler. Unless its own sla names that time, store the schedule ${scheduleId} again`;
+/** Undefined: its handler declares no longer time. */
+function longerNote(spec: JobSpec, { cancelAfterOf }: DeadlineTerms): string | undefined {
+  const declaredMs = cancelAfterOf(spec) ?? 0;
+  if (declaredMs <= (spec.sla.cancelAfterMs ?? Infinity)) return undefined;
+  return `${spec.name} declares ${writtenDuration(declaredMs)}, but a job keeps the time with ` +
+    "which it was accepted, also in a retry. To get the handler's, submit the job or store its " +
+    "schedule again, without a cancelAfter of its own";
 }
 
 /** (job.CA4) */
