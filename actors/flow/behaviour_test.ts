@@ -339,7 +339,7 @@ Deno.test("jobs of a flow come with their deadlines, and a step respects its bou
   const world = new FlowWorld({ ...plan, nodes });
   world.wake();
   const kinds = (kind: string) => [...world.rows.values()].filter((row) => row.kind === kind);
-  assert.deepEqual([kinds("deadline").length, kinds("job").length], [50, 50]);
+  assert.deepEqual([kinds("deadline").length, kinds("job").length], [49, 49]);
   await world.settle();
   assert.deepEqual([kinds("deadline").length, kinds("job").length], [70, 70]);
 });

@@ -348,8 +348,8 @@ export class FlowTransition {
       ...results,
       observer: this.context.id,
     });
-    // One insert is kept free for the alert of a missed deadline (scheduled.ts).
-    const reserved = this.#state.spec.fire?.succeedByMs == null ? 0 : 1;
+    // One insert is kept free for the jobs' places (order.T4), and one for the alert of a missed deadline (scheduled.ts).
+    const reserved = this.#state.spec.fire?.succeedByMs == null ? 1 : 2;
     if (this.#inserts.length + drafts.length + reserved > ATOMIC_INSERTS_MAX) return false;
     this.#made++;
     this.#nodes.set(node, "o");

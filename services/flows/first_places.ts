@@ -13,6 +13,7 @@ import type { FlowMessage, FlowReply } from "../../actors/flow/messages.ts";
 import type { FlowPlan } from "../../actors/flow/spec.ts";
 import { NODE } from "../../actors/flow/upfront/nodes.ts";
 import { decodeJob } from "../../actors/job/codec.ts";
+import type { JobState } from "../../actors/job/state.ts";
 import { joinKeys } from "../../actors/order/join_driver.ts";
 import type { IsOrdered } from "../../actors/order/turns.ts";
 import { delay } from "../../runtime/async.ts";
@@ -30,14 +31,14 @@ export interface FirstPlacesDeps {
   readonly isOrdered: IsOrdered;
 }
 
-/** The pauses before the looks at an upfront flow, ms. */
+/** The pauses before the looks at an upfront flow, or at jobs that are being created, ms. */
 const PAUSES_MS = [5, 10, 20, 40, 80, 160, 320, 640, 1_280];
 
 /** It shows no data, so a key that may not read gets it too. */
 export const WITHOUT_PLACES =
   "some of the flow's first jobs have no place in their ordered keys yet, so jobs that you submit " +
-  "now may overtake them. That happens when about 100 jobs start a flow, or a node is " +
-  "slow or doesn't answer. If their order matters, wait until they have started";
+  "now may overtake them. That happens when a node is slow or doesn't answer. If their order " +
+  "matters, wait until they have started";
 
 /** (flow.FP1) Returns the warnings for the answer. */
 export async function takeFirstPlaces(
@@ -83,16 +84,27 @@ async function haveJoined(
   flowId: string,
   ids: readonly ActorId[],
 ): Promise<boolean> {
-  // The flow answers this when it has created the jobs that can run.
+  // The flow answers this when it has created the first jobs that can run. The others follow at once (flow.F4).
   await deps.system.ref<FlowMessage, FlowReply>(FLOW_KIND, flowActorId(flowId))
     .ask({ kind: "adopted" });
-  const placed: Snapshot[] = [];
-  for (const stored of await deps.system.readAll(ids.slice(0, ATOMIC_INSERTS_MAX))) {
-    const job = stored && decodeJob(stored);
-    // The later ones must not join before this one.
-    if (job === undefined || job.turn === undefined && job.finishedAtMs === null) break;
-    placed.push(stored!);
+  for (let joined = 0, pauses = 0; joined < ids.length;) {
+    const page = await deps.system.readAll(ids.slice(joined, joined + ATOMIC_INSERTS_MAX));
+    // The later ones must not join before one that isn't held yet.
+    const end = page.findIndex((stored) => !stored || !mayJoin(decodeJob(stored)));
+    const placed = (end < 0 ? page : page.slice(0, end)) as Snapshot[];
+    await joinKeys(deps, placed);
+    joined += placed.length;
+    if (placed.length > 0) {
+      pauses = 0;
+      continue;
+    }
+    const pauseMs = PAUSES_MS[pauses++];
+    if (page[0] || pauseMs === undefined) return false;
+    await delay(pauseMs, { clock: deps.clock });
   }
-  await joinKeys(deps, placed);
-  return placed.length === ids.length;
+  return true;
+}
+
+function mayJoin({ turn, finishedAtMs }: JobState): boolean {
+  return turn !== undefined || finishedAtMs !== null;
 }

@@ -5,7 +5,7 @@ import { commandNode } from "../support/command_node.ts";
 const ACME = { concurrencyKey: "acme" };
 const ORDERED = { queues: { default: { perKey: { ordered: true } } } };
 
-Deno.test("nothing overtakes the first jobs of an acknowledged flow, or its answer warns", async () => {
+Deno.test("nothing overtakes the first jobs of an acknowledged flow, however many they are", async () => {
   const ran: unknown[] = [];
   const run = (_: unknown, payload: unknown) => void ran.push(payload);
   const { client, pass } = commandNode(
@@ -25,6 +25,13 @@ Deno.test("nothing overtakes the first jobs of an acknowledged flow, or its answ
   await client.submit("plain", 6, ACME);
   await pass("1m");
   assert.deepEqual(ran, [[1], 3, 2, [4], 5, 6]);
-  const wide = await client.flows.submit(flowOf(Array.from({ length: 150 }, (_, at) => at)));
-  assert.match(wide.warnings!.join(), /no place in their ordered keys yet/);
+  for (const length of [100, 250]) {
+    ran.length = 0;
+    const payloads = Array.from({ length }, (_, at) => at);
+    const { warnings } = await client.flows.submit(flowOf(payloads));
+    await client.submit("plain", length, ACME);
+    await pass("1m");
+    assert.deepEqual(ran, [...payloads, length]);
+    assert.equal(warnings, undefined);
+  }
 });
