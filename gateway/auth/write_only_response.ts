@@ -13,7 +13,6 @@ import { WITHOUT_PLACES } from "../../services/flows/first_places.ts";
 import { CANCELLED_WARNINGS } from "../../services/jobs/bulk/choice.ts";
 import type { Preview } from "../../services/jobs/bulk/dry_run.ts";
 import { namelessFlowWarnings } from "../../services/jobs/in_flow/warnings.ts";
-import { WHOLE_LISTS } from "../../services/jobs/list_warnings.ts";
 import { REMOVAL_WARNINGS } from "../../services/jobs/removal/side_effects.ts";
 import { type AccessRequirement, isWork, isWrite } from "./access_requirements.ts";
 
@@ -56,7 +55,7 @@ function visibleOf(name: string, value: unknown): unknown {
   if (name === "warnings") {
     const warnings = [
       ...namelessFlowWarnings(value as string[]),
-      ...[WHOLE_LISTS, ...Object.values(REMOVAL_WARNINGS), ...CANCELLED_WARNINGS, WITHOUT_PLACES]
+      ...[...Object.values(REMOVAL_WARNINGS), ...CANCELLED_WARNINGS, WITHOUT_PLACES]
         .filter((text) => (value as string[]).includes(text)),
     ];
     return warnings.length > 0 ? warnings : undefined;

@@ -194,7 +194,10 @@ Deno.test("searches, counts and purges see every item of an open list", async ()
   assert.deepEqual(await lists("&search=customer-30"), []);
   const where = "29.customer=customer-29";
   assert.equal(only(await lists(`&where=${where}`)).id, id);
-  await ask("POST /jobs/purge", { name: "greet", search: "customer-29", queued: true });
+  const purge = (search: string) =>
+    ask("POST /jobs/purge", { name: "greet", search, queued: true });
+  assert.equal((await purge("customer-29")).refused, 1);
+  await purge("customer-");
   assert.deepEqual(await lists(), []);
   assert.notEqual(only(await addEach([1])), id);
 });

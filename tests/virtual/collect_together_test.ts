@@ -182,7 +182,7 @@ Deno.test("a job from before its handler collected continues as new with a whole
   }
 });
 
-Deno.test("a purge by where finds an item of a tail, and leaves nothing of the list", async () => {
+Deno.test("a purge by where finds an item of a tail, and leaves nothing of a list that it names", async () => {
   const { add, ask, pass, got, world } = scene();
   const itemsOf = (key: string) => numbers(20).map((number) => ({ user: `${key}-${number}` }));
   const id = only(await add(itemsOf("ann"), { collect: { key: "ann", ...COLLECT } }));
@@ -190,8 +190,9 @@ Deno.test("a purge by where finds an item of a tail, and leaves nothing of the l
   const journal = () =>
     world.store.journal({ id: actorId(id), stream: "items", after: 0, limit: 99 });
   assert.match((await journal()).at(-1)!.text, /ann-19/);
-  const { done } = await ask("POST /jobs/purge", { where: ["19.user=ann-19"], queued: true });
-  assert.equal(done, 1);
+  const filter = { where: ["19.user=ann-19"], queued: true };
+  assert.equal((await ask("POST /jobs/purge", filter)).refused, 1);
+  assert.equal((await ask("POST /jobs/purge", { ...filter, ids: [id] })).done, 1);
   assert.deepEqual([await world.store.load([actorId(id)]), await journal()], [[undefined], []]);
   await pass("6m");
   assert.deepEqual(got, [itemsOf("bob")]);

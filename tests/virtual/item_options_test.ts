@@ -14,6 +14,7 @@ import { actorId } from "../../runtime/ids.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
 import { needsRoom } from "../../runtime/store/batch.ts";
 import type { JobHandle } from "../../sdk/typescript/client/job_handle.ts";
+import type { RefusalGroup } from "../../services/jobs/bulk/refusals.ts";
 import { createTestNode } from "../../testing.ts";
 import { type Json, only, protocolNode } from "../support/protocol_node.ts";
 import { linesOfJobs } from "../support/warnings.ts";
@@ -295,24 +296,59 @@ Deno.test("a quarter of an hour after its purge, nothing is left of the key of a
   assert.equal(await keys(), 0);
 });
 
-Deno.test("a bulk action by a search warns that it takes whole lists", async () => {
-  for (
-    const [line, terms] of [["POST /jobs/purge", { queued: true }], [
-      "POST /jobs/cancel",
-      {},
-    ]] as const
-  ) {
-    for (const users of [["bob"], ["ann", "bob"]]) {
-      const { ask } = await protocolNode();
-      for (const payload of users) {
-        await ask("POST /job", { name: "greet", payload, collect: { wait: "5m" } });
-      }
-      const { warnings = [] } = await ask<{ warnings?: string[] }>(line, {
-        ...terms,
-        search: "bob",
-      });
-      assert.equal(/don't match the search/.test(warnings.join()), users.length > 1, line);
+for (
+  const [command, terms] of [
+    ["purge", { queued: true }],
+    ["purge", {}],
+    ["purge", { descendants: true }],
+    ["cancel", {}],
+    ["cancel", { dryRun: true }],
+    ["run", { state: "scheduled" }],
+    ["retry", {}],
+  ] as const
+) {
+  const title = `${command} ${JSON.stringify(terms)}`;
+  Deno.test(`a search takes a list only if all its items match (services.BK2): ${title}`, async () => {
+    const searches = [{ search: "bob" }, { where: ["*.user=bob"] }, { where: ["1.user=bob"] }];
+    for (const search of searches) {
+      const { ask, pass } = await protocolNode();
+      const listOf = async (...users: string[]) => {
+        let id = "";
+        for (const user of users) {
+          const item = { payload: { user }, collect: { key: users.join(), wait: "5m" } };
+          ({ id } = await ask<{ id: string }>("POST /job", { name: "greet", ...item }));
+        }
+        const mustEnd = command === "retry" || command === "purge" && !("queued" in terms);
+        if (mustEnd) await ask(`DELETE /job/${id}`);
+        return id;
+      };
+      const mixed = await listOf("ann", "bob");
+      await listOf("bob", "bob");
+      await pass(1_000);
+      const before = await ask(`GET /job/${mixed}`);
+      const act = (filter: Json) =>
+        ask<{ matched: number; refused: number; refusals?: RefusalGroup[] }>(
+          `POST /jobs/${command}`,
+          { ...terms, ...filter },
+        );
+      const { matched, refused, refusals = [] } = await act(search);
+      assert.deepEqual([matched, refused], [2, 1]);
+      assert.equal(only(refusals).example.id, mixed);
+      assert.match(only(refusals).reason, /items that don't match.*by its id/);
+      assert.deepEqual(await ask(`GET /job/${mixed}`), before);
+      const named = await act({ ...search, ids: [mixed] });
+      assert.deepEqual([named.matched, named.refused], [1, 0]);
     }
+  });
+}
+
+Deno.test("a search that finds a list's name or tag means all its items", async () => {
+  for (const search of ["greet", "urgent"]) {
+    const { ask } = await protocolNode();
+    for (const payload of ["ann", "bob"]) {
+      await ask("POST /job", { name: "greet", payload, tags: ["urgent"], collect: { wait: "5m" } });
+    }
+    assert.equal((await ask("POST /jobs/cancel", { search })).done, 1);
   }
 });
 

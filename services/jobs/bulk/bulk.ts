@@ -20,7 +20,6 @@ import { mayHavePastDeadline } from "../find/past_deadline.ts";
 import { type FlowOrder, orderOf } from "../in_flow/in_order.ts";
 import { Lineage } from "../in_flow/lineage.ts";
 import { type Outlook, Outlooks, type Resumption } from "../in_flow/outlook.ts";
-import { bulkListWarningsOf } from "../list_warnings.ts";
 import { readEach } from "../read_each.ts";
 import { Passes } from "../removal/passes.ts";
 import { Removal, type RemovalDeps } from "../removal/removal.ts";
@@ -42,6 +41,7 @@ import {
 } from "./choice.ts";
 import { DryRun, type Preview } from "./dry_run.ts";
 import { groupsOf } from "./groups.ts";
+import { refusalOfMixedList } from "./mixed_lists.ts";
 import { type RefusalGroup, Refusals, unknownAfter } from "./refusals.ts";
 
 /** Pages of one call: each may be five time slices of the store (~100 ms) without a match. */
@@ -296,20 +296,23 @@ class BulkCall {
     place: { readonly isLastPage: boolean },
   ): Promise<void> {
     const jobs: KnownJob[] = [];
-    const unreadable: ActorId[] = [];
+    const leftOut = new Map<ActorId, Unmet>();
     const spared: number[] = [];
     for await (const snapshot of page) {
       if (!this.#isVisible(snapshot)) continue;
+      const { id } = snapshot;
       const job = ifReadable(() => decodeJob(snapshot));
-      if (job === undefined) unreadable.push(snapshot.id);
-      else if (job.purged || removal.passesOver(snapshot.id, job)) continue;
+      if (job === undefined) leftOut.set(id, { kind: "unreadable-record", actor: id });
+      else if (job.purged || removal.passesOver(id, job)) continue;
       else if (isSpared(job, this.request)) spared.push(job.createdAtMs);
-      else jobs.push(selectedJob(snapshot.id, job));
+      else {
+        const refusal = refusalOfMixedList(id, job, this.request);
+        if (refusal) leftOut.set(id, refusal);
+        else jobs.push(selectedJob(id, job));
+      }
     }
     const outcomes = await removal.apply(jobs, place);
-    if (this.passes.isFirst) {
-      for (const actor of unreadable) outcomes.set(actor, { kind: "unreadable-record", actor });
-    }
+    if (this.passes.isFirst) leftOut.forEach((unmet, id) => outcomes.set(id, unmet));
     this.#count([...outcomes.keys()], this.passes.isFirst ? spared : []);
     for (const [id, unmet] of outcomes) if (unmet !== undefined) this.#refusals.add(id, unmet);
     for (const { id, job } of jobs) {
@@ -346,10 +349,10 @@ class BulkCall {
     const isRetried = outlook?.resumption?.retry === "done";
     const refusal = outlook?.refusal ??
       (isRetried ? undefined : ownRefusalOf(job, this.request, { id, nowMs })) ??
+      refusalOfMixedList(id, job, this.request) ??
       (outlook?.skip ? undefined : await this.#dryRun?.take(id, job, this.#warnOfRerun));
     if (refusal !== undefined) return refusal;
     for (const text of warningsOf(job, this.request, nowMs)) this.#warnings.add(text);
-    for (const text of bulkListWarningsOf(job.spec, this.request)) this.#warnings.add(text);
   }
 
   resultUpTo(cursor: string | null): BulkResult {

@@ -18,6 +18,7 @@ import type { Snapshot } from "../../../runtime/snapshot.ts";
 import { isOfFilter } from "../find/find_jobs.ts";
 import { isPlainRetry, type Outlook } from "../in_flow/outlook.ts";
 import type { BulkRequest, Needless, RetryOptions, Unmet } from "../requests.ts";
+import { refusalOfMixedList } from "./mixed_lists.ts";
 
 /**
  * Tells whether the job was submitted, or has ended, since the request's moment. For `run` and for queued jobs,
@@ -36,7 +37,7 @@ export function isSpared(
 /** Tells whether the request means this job itself, which was found by way of another. */
 export function isChosen(stored: Snapshot, job: JobState, request: BulkRequest): boolean {
   return (request.ids?.includes(stored.id) ?? true) && isOfFilter(stored, request.filter) &&
-    !isSpared(job, request);
+    !isSpared(job, request) && refusalOfMixedList(stored.id, job, request) === undefined;
 }
 
 /** A rerun revives cancelled jobs only if it names them, by their state or their ids. */

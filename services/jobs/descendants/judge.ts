@@ -12,6 +12,7 @@ import type { Snapshot } from "../../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { ifReadable } from "../../../runtime/unreadable.ts";
 import { isChosen, isSpared } from "../bulk/choice.ts";
+import { refusalOfMixedList } from "../bulk/mixed_lists.ts";
 import { isOfFilter } from "../find/find_jobs.ts";
 import type { Removal } from "../removal/removal.ts";
 import { selectedJob } from "../removal/surroundings.ts";
@@ -62,7 +63,7 @@ export class Judge {
     if (job.purged || this.removal.passesOver(id, job)) return undefined;
     if (isSpared(job, this.request)) return { isSpared: true };
     if (await this.#isBelowChosen(job)) return undefined;
-    const unmet = await this.#refusalOf(id, job);
+    const unmet = refusalOfMixedList(id, job, this.request) ?? await this.#refusalOf(id, job);
     return unmet ? { id, isChosen: true, unmet } : { id, isChosen: true, job };
   }
 

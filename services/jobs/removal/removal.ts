@@ -16,7 +16,6 @@ import { ownRefusalOf } from "../bulk/choice.ts";
 import { Consequences } from "../bulk/consequences.ts";
 import { unknownAfter } from "../bulk/refusals.ts";
 import { mapConcurrently } from "../concurrently.ts";
-import { bulkListWarningsOf } from "../list_warnings.ts";
 import { purgeJob, type PurgeOutcome, refusalOfFlow } from "../purge.ts";
 import type { BulkRequest, RequestedBy, Unmet } from "../requests.ts";
 import { findBusyParents } from "./busy_trees.ts";
@@ -89,7 +88,6 @@ export async function purgeOne(
 export class Removal {
   readonly consequences: Consequences;
   readonly #log = new SideEffectLog();
-  readonly #listWarnings = new Set<string>();
   readonly #flowRefusals = new Map<string, Unmet | undefined>();
   /** The ordinary flows that go on after the cancellation of this page's jobs, and so keep them. */
   #keepers = new Set<string>();
@@ -160,8 +158,6 @@ export class Removal {
     const unmet = await this.#take(going, { plan, around });
     for (const step of going) {
       const { known } = step;
-      const warnings = unmet.has(step) ? [] : bulkListWarningsOf(known.job.spec, request);
-      for (const text of warnings) this.#listWarnings.add(text);
       const kept = this.#whyKept(known);
       // `done` promises that a job is gone (services.PG1), so this refusal says that it was cancelled.
       outcomes.set(known.id, unmet.get(step) ?? (kept && refused(known, REMOVAL_WARNINGS[kept])));
@@ -170,8 +166,7 @@ export class Removal {
     return outcomes;
   }
 
-  sideEffects(otherWarnings: Iterable<string> = []): SideEffects {
-    const warnings = [...otherWarnings, ...this.#listWarnings];
+  sideEffects(warnings: Iterable<string> = []): SideEffects {
     if (this.request.command !== "purge") return this.#log.summary(warnings);
     const { undos } = this.consequences.preview();
     return { ...this.#log.summary(warnings), ...(undos.length > 0 && { undos }) };

@@ -1,0 +1,37 @@
+/**
+ * MixedLists: the lists that a search in payloads finds by only some of their items.
+ *
+ * Invariant: services.BK2. A command by a search leaves a list alone that it finds with an item that doesn't match,
+ * unless the request has the list's id.
+ * @module
+ */
+import { hasList } from "../../../actors/job/collect/list.ts";
+import type { JobState } from "../../../actors/job/state.ts";
+import { parseExact } from "../../../runtime/json/numbers.ts";
+import { textTest } from "../find/text.ts";
+import { meetsAll } from "../find/where.ts";
+import type { BulkRequest, Unmet } from "../requests.ts";
+
+const HITS_OTHERS = "its list also has items that don't match the search. To act on all of them, " +
+  "name the job by its id. To keep items apart, give them different values of collect.key";
+
+/** For a job of the request's filter; undefined: it is no such list (services.BK2). */
+export function refusalOfMixedList(
+  id: string,
+  job: JobState,
+  { command, ids, filter: { search, where } }: BulkRequest,
+): Unmet | undefined {
+  const { spec, state } = job;
+  if (ids !== undefined || (search ?? where) === undefined) return undefined;
+  if (command === "dismiss" || command === "restore") return undefined;
+  if (!spec.collect || spec.collect.count < 2 || !hasList(spec)) return undefined;
+  const hasText = search === undefined ? undefined : textTest(search);
+  // A path begins with the item's place in the list.
+  const conditions = where?.map((one) => ({ ...one, path: one.path.with(0, null) }));
+  const allMatch = (parseExact(spec.payload) as unknown[]).every((item) => {
+    const payload = JSON.stringify([item]);
+    return (hasText?.(id, { ...job, spec: { ...spec, payload } }) ?? true) &&
+      (conditions === undefined || meetsAll(payload, conditions));
+  });
+  return allMatch ? undefined : { kind: "refused", state, why: HITS_OTHERS };
+}
