@@ -173,17 +173,18 @@ export class FlowDriver {
     }
     const job = this.options.recentEnds.get(only.jobId);
     if (job === undefined || !isOwn(job, flowAsMaker(flow))) return undefined;
-    const { end, result, error, priority } = remainsOf(job);
+    const { end, hasExpired, result, error, priority } = remainsOf(job);
     if (end === null) return undefined;
     // All children share this text (flow.D4).
     const key = children[0]?.parents[0]?.key;
     const parents = key === undefined ? "" : parentsText([{ key, end, result, error }]);
     const gathered = children.map(({ node }) => ({ node, parents, ends: end }));
+    const place = job.place && { placeMs: job.place.atMs, priority };
     return {
       kind: "looked",
       run,
       ...(resumes && { resumes }),
-      ends: [{ node: only.node, end, ...(job.place && { placeMs: job.place.atMs, priority }) }],
+      ends: [{ node: only.node, end, ...(hasExpired && { hasExpired }), ...place }],
       gathered,
     };
   }

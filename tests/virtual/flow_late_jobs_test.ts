@@ -57,3 +57,12 @@ Deno.test("a callback that is rerun with its jobs names them too", async () => {
   await pass(60_000);
   assert.deepEqual(await summary("~callback"), [["late", "expired"], 1, 2]);
 });
+
+Deno.test("a callback names an expired job that was the only open one", async () => {
+  const { ask, job, pass } = await deadlineNode([]);
+  const jobs = JOBS.filter(({ key }) => key === "expired");
+  await ask("POST /flow", { id: "f", jobs, callback: { name: "quick" } });
+  await pass(10_000);
+  const { flow } = (await job("f/~callback")).payload as { flow: FlowSummary };
+  assert.deepEqual(flow.failed, ["expired"]);
+});
