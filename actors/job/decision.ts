@@ -91,7 +91,7 @@ export function decide(
   if (step.state === before) return withRecheck(step, message, context); // (job.J2)
   const change = { before, message, context };
   for (let at = 0; at < STAGES.length; at++) step = STAGES[at]!(step, change, terms);
-  return withLogLines(step, change, terms);
+  return withRecheck(withLogLines(step, change, terms), message, context);
 }
 
 /** Records the user behind a change. */

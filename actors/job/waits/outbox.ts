@@ -158,7 +158,7 @@ export function withChildNews(
   return withInserts(changed, [draftOfChildNews({ from: id, nowMs, version }, news)]);
 }
 
-/** `step`, which changes nothing, with another check if `message` comes from somebody who waits for the job (waits.WD3). */
+/** `step`, with another check if `message` comes from somebody who waits for the job (waits.WD3). */
 export function withRecheck(
   step: JobStep,
   { kind }: JobMessage,
