@@ -76,12 +76,27 @@ function firstUndelivered({ cursor, aside }: Pick<WebhookState, "cursor" | "asid
   return Math.min(cursor, ...sequencesOf(aside));
 }
 
+/**
+ * Version 0.10.0 knows no rounds, and would stay due for one. So a webhook without waiting events is stored as if it
+ * had a turn at that time, which sends nothing and ends its wake-ups.
+ */
+function hasEmptyTurn(
+  { cursor, next, aside, deletedAtMs }: Omit<WebhookState, "spec" | "createdAtMs">,
+): boolean {
+  return cursor >= next && aside.length === 0 && deletedAtMs === null;
+}
+
+/** Tells whether it has a round to come, for which version 0.10.0 would stay due. */
+export function needsRound(state: WebhookState): boolean {
+  return state.roundAtMs !== null && state.dueAtMs === null && !hasEmptyTurn(state);
+}
+
 /** What changes of it. */
 export function encodeWebhook({ spec, createdAtMs: _, aside, ...rest }: WebhookState): Stored {
   const { deletedAtMs, dueAtMs, roundAtMs, cursor, ahead, turn } = rest;
   const place = { cursor, ahead, aside, turn };
   const head: Head = aside.length === 0
-    ? rest
+    ? { ...rest, dueAtMs: hasEmptyTurn({ ...rest, aside }) ? dueAtMs ?? roundAtMs : dueAtMs }
     : { ...rest, cursor: firstUndelivered(place), ahead: [], place };
   return {
     head: JSON.stringify(head),
@@ -111,7 +126,16 @@ export function decodeWebhook({ id, head, body, createdAtMs }: Snapshot): Webhoo
     withFields(rest, { next: "number", cursor: "number", ahead: "array", turn: "number" });
     const holds = place?.turn === rest.turn && firstUndelivered(place) === rest.cursor;
     const { unexpiring = { from: rest.next, aside: [] }, roundAtMs = null } = rest;
-    return { ...rest, unexpiring, roundAtMs, aside: [], ...holds && place, spec, createdAtMs };
+    const state = {
+      ...rest,
+      unexpiring,
+      roundAtMs,
+      aside: [],
+      ...holds && place,
+      spec,
+      createdAtMs,
+    };
+    return state.dueAtMs === roundAtMs && hasEmptyTurn(state) ? { ...state, dueAtMs: null } : state;
   });
 }
 

@@ -5,6 +5,9 @@
  * store. Each release empties the table, because no node from before the previous release can join.
  * @module
  */
+import { decodeJob, JOB_KIND } from "../../actors/job/codec.ts";
+import { keepsSignals } from "../../actors/job/waits/key_signal_state.ts";
+import { decodeWebhook, needsRound, WEBHOOK_KIND } from "../../actors/webhook/codec.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
 
 /** One row of the table. */
@@ -23,6 +26,34 @@ export interface Feature {
 
 export const FEATURES = {
   submitOrder: { title: "the order of submissions in the step reports of workers" },
+  // The previous release reads the following, but never finishes them. So they need no gate.
+  keptSignals: {
+    title: "signals that an ended job keeps for the next job of its key",
+    stored: {
+      kind: JOB_KIND,
+      preventsRollback: (snapshot) => keepsSignals(decodeJob(snapshot)),
+      advice: "retry these jobs, or use orrery drop-signals",
+    },
+  },
+  leftChildren: {
+    title: "ended jobs that wait for their children to stop, and would never delete them",
+    stored: {
+      kind: JOB_KIND,
+      preventsRollback(snapshot) {
+        const { finishedAtMs, leftChildren } = decodeJob(snapshot);
+        return finishedAtMs !== null && leftChildren !== undefined;
+      },
+      advice: "let those children and their undos end, or purge these jobs after the rollback",
+    },
+  },
+  webhookRounds: {
+    title: "paused or deleted webhooks whose events have yet to get their expiry",
+    stored: {
+      kind: WEBHOOK_KIND,
+      preventsRollback: (snapshot) => needsRound(decodeWebhook(snapshot)),
+      advice: "wait a minute for these webhooks",
+    },
+  },
 } as const satisfies Record<string, Feature>;
 
 export type FeatureName = keyof typeof FEATURES;

@@ -37,7 +37,7 @@ export const THERE_AND_BACK = { names: [..."abc"], upgraded: [], turns: [..."abc
 
 const [ADMIN_KEY, TEAM_KEY] = ["a".repeat(40), "t".repeat(40)];
 /** Events of the log that mean that a node didn't understand another. */
-const MISUNDERSTOOD =
+export const MISUNDERSTOOD =
   /^(actor\.|handlers\.unusable|request\.failed|transport\.(bug|handler)|wakeup\.untaken)|corrupt/;
 
 /** Runs it on a cluster of its own; rejects when a promise is broken. */

@@ -6,7 +6,7 @@ import { withFields } from "../../../runtime/unreadable.ts";
 import type { JobState, KeySignals } from "../state.ts";
 import { NO_WAITS, type Signal } from "./state.ts";
 
-type Recipient = Pick<JobState, "state" | "waits" | "keySignals">;
+type Recipient = Pick<JobState, "state" | "finishedAtMs" | "waits" | "keySignals">;
 
 /** Why a job refuses whatever would change or delete the signals that it is passing on (waits.KS2). */
 export const PASSING_ON =
@@ -46,7 +46,9 @@ export function isPassingOn(job: Recipient): boolean {
 
 /** Tells whether the job has ended, and its unread signals wait for its key's next submission (waits.KS4). */
 export function keepsSignals(job: Recipient): boolean {
-  return job.keySignals?.keptAs !== undefined && unreadByKey(job).length > 0;
+  // A retry by version 0.10.0 leaves `keptAs` in place.
+  return job.keySignals?.keptAs !== undefined && job.finishedAtMs !== null &&
+    unreadByKey(job).length > 0;
 }
 
 /** Tells whether the job has ended with signals that another job has yet to get (waits.KS2). */
