@@ -170,7 +170,7 @@ type JobOrder =
   | { readonly kind: "pace"; readonly pace: Pace }
   /** It is in a deadlock, and is to run without the place that it waits with (order/deadlock_driver.ts). */
   | { readonly kind: "go-ahead"; readonly ticket: string }
-  /** Its children are about to be retried or created. `isReminder`: by the entry that an earlier such message has made. */
+  /** Its children are about to be retried or created, or an undo to begin. `isReminder`: by the entry that an earlier such message has made. */
   | { readonly kind: "hold-children"; readonly isReminder?: true }
   /** These children are over, of those that the job had left at work by `version`. */
   | {
@@ -345,7 +345,13 @@ type JobOrder =
   }
   | Signed & { readonly kind: "amend"; readonly amendment: JobAmendment }
   /** Its ordered key calls the place with this ticket. `callsAgain`: it will do so again if the job takes its turn. */
-  | { readonly kind: "your-turn"; readonly ticket: string; readonly callsAgain?: boolean }
+  | {
+    readonly kind: "your-turn";
+    readonly ticket: string;
+    readonly callsAgain?: boolean;
+    /** The job that it follows under its unique key is behind it (order.T8). */
+    readonly isTooSoon?: true;
+  }
   /** A user runs a scheduled or retrying job now. */
   | Signed & { readonly kind: "run-now" }
   /** The same for one of many, at `atMs` at the latest. It ends no sleep but a step's backoff. */
@@ -385,6 +391,8 @@ export type JobReply =
     /** To `children-ended` and `fill`. */
     /** Some children that it has left may have stopped (waits/winding_down.ts). */
     readonly hasLeftChildren?: true;
+    /** To `your-turn`: it still waits for its unique key. */
+    readonly isFollower?: true;
     readonly children?: {
       /** Not everything has fitted into one commit. */
       readonly again: boolean;

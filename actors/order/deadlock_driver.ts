@@ -1,6 +1,6 @@
 /**
  * Deadlock: finds an undo that waits for its turn in a key which waits for that undo, as when two opposite transfers fail
- * and each undo names the other's account.
+ * and each undo names the other's account. An ended job whose undos wait for its own turn counts as such an undo.
  *
  * Intuition: nothing in such a cycle can run, so the undo may go ahead of its key's first job without running beside it.
  *
@@ -10,11 +10,12 @@
 import { type ActorId, actorId } from "../../runtime/ids.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { ifReadable } from "../../runtime/unreadable.ts";
-import { blockersOf } from "../job/blockers.ts";
+import { blockersOf, isBlockedBy } from "../job/blockers.ts";
 import { ownJob } from "../job/ownership.ts";
 import type { JobState } from "../job/state.ts";
 import { isUndoId } from "../job/submitting/child_ids.ts";
 import { attachedChildrenOf } from "../job/waits/outbox.ts";
+import { isHeldParent } from "../job/waits/held_parent.ts";
 import { awaitedOf } from "../job/waits/state.ts";
 import { undoersOf } from "../job/waits/winding_down.ts";
 import { decodeUniqueKey, uniqueKeyId } from "../unique/behaviour.ts";
@@ -29,7 +30,7 @@ const JOBS_READ_MAX = 256;
 type System = Pick<ActorSystem, "read">;
 type Path = readonly { readonly id: ActorId; readonly job: JobState }[];
 
-/** The place of the undo, or of its descendant, that is to go ahead; undefined: the ended job `start` is in no cycle. */
+/** The place of the undo, of its descendant or of its ended job, that is to go ahead; undefined: the ended job `start` is in no cycle. */
 export async function readDeadlocked(system: System, start: ActorId): Promise<Place | undefined> {
   const seen = new Set<ActorId>();
   const cycleFrom = async (id: ActorId, path: Path): Promise<Path | undefined> => {
@@ -37,7 +38,7 @@ export async function readDeadlocked(system: System, start: ActorId): Promise<Pl
     seen.add(id);
     const job = ownJob(await system.read(id), {});
     if (job === undefined) return undefined;
-    for (const next of await awaitedBy(system, job)) {
+    for (const next of await awaitedBy(system, id, job)) {
       const cycle = await cycleFrom(next, [...path, { id, job }]);
       if (cycle !== undefined) return cycle;
     }
@@ -46,27 +47,53 @@ export async function readDeadlocked(system: System, start: ActorId): Promise<Pl
   let isInUndo = false;
   for (const { id, job } of await cycleFrom(start, []) ?? []) {
     isInUndo ||= isUndoId(id);
-    if (job.finishedAtMs !== null || !job.turn?.isHeld) continue;
-    if (isInUndo) places.push([id, job.turn.ticket]);
+    const hasEnded = job.finishedAtMs !== null;
+    if (!job.turn?.isHeld || hasEnded && !isHeldParent(job)) continue;
+    if (isInUndo || hasEnded) places.push([id, job.turn.ticket]);
     isInUndo = false;
   }
   return places.sort(([one], [other]) => one < other ? -1 : 1)[0]; // (order.DL1)
 }
 
+/** Tells whether the job follows, under its unique key, an unfinished one that waits for its turn in the same ordered key. */
+export async function followsHeldJob(system: System, id: ActorId): Promise<boolean> {
+  const job = ownJob(await system.read(id), {});
+  if (job === undefined) return false;
+  const [followedId] = await followedBy(system, job);
+  const followed = followedId ? ownJob(await system.read(followedId), {}) : undefined;
+  return followed !== undefined && followed.finishedAtMs === null &&
+    isBlockedBy(followed, "turn") && keyIdOf(followed.spec) === keyIdOf(job.spec);
+}
+
+/** The first job of the ordered key of the job `id`, unless that is the job itself. */
+export async function readFirstOfKey(
+  system: System,
+  id: ActorId,
+  { spec }: JobState,
+): Promise<readonly ActorId[]> {
+  const key = await system.read(keyIdOf(spec));
+  const first = key && ifReadable(() => decodeOrderedKey(key))?.front[0];
+  return first && first[0] !== id ? [first[0]] : [];
+}
+
 /** The jobs without whose end this one can't go on. */
-async function awaitedBy(system: System, job: JobState): Promise<readonly ActorId[]> {
-  const { spec, waits, leftChildren } = job;
-  if (job.finishedAtMs !== null) return [...undoersOf(job), ...leftChildren?.ids ?? []];
+async function awaitedBy(system: System, id: ActorId, job: JobState): Promise<readonly ActorId[]> {
+  const { waits, leftChildren } = job;
+  if (job.finishedAtMs !== null) {
+    const first = isHeldParent(job) ? await readFirstOfKey(system, id, job) : [];
+    return [...first, ...undoersOf(job), ...leftChildren?.ids ?? []];
+  }
   const [blocker] = blockersOf(job);
   if (blocker === "waits") {
     return awaitedOf(waits!).every(({ child }) => child) ? attachedChildrenOf(waits) : [];
   }
-  if (blocker === "turn") {
-    const key = await system.read(keyIdOf(spec));
-    const first = key && ifReadable(() => decodeOrderedKey(key))?.front[0];
-    return first ? [first[0]] : [];
-  }
-  if (blocker !== "unique-key" || spec.uniqueKey === undefined) return [];
+  if (blocker === "turn") return await readFirstOfKey(system, id, job);
+  return blocker === "unique-key" ? await followedBy(system, job) : [];
+}
+
+/** The previous job of its unique key, while that key waits for it. */
+async function followedBy(system: System, { spec }: JobState): Promise<readonly ActorId[]> {
+  if (spec.uniqueKey === undefined) return [];
   const key = await system.read(
     uniqueKeyId(sharedKeyHash({ mode: "unique", key: spec.uniqueKey })),
   );

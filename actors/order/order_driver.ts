@@ -16,6 +16,7 @@ import type { JobEvent, JobSubscriber } from "../job/events.ts";
 import type { JobMessage, JobReply } from "../job/messages.ts";
 import type { MessageOutcome } from "../../runtime/actor/envelope.ts";
 import { ORDERED_KEY_KIND, type OrderedKeyMessage, type OrderedKeyTask } from "./behaviour.ts";
+import { followsHeldJob } from "./deadlock_driver.ts";
 import type { OutboxMessage } from "../outbox/outbox.ts";
 import { entryId, leavingTicket } from "./ids.ts";
 import { ORDER_OUTBOX } from "./outbox.ts";
@@ -104,16 +105,22 @@ export class OrderDriver implements JobSubscriber {
     }).catch(reportIfBug);
   }
 
-  #call(call: Call, key: ActorId): void {
+  #call(call: Call, key: ActorId, terms: { readonly isTooSoon?: true } = {}): void {
     const { place, place: [id, ticket], passed } = call;
     const callsAgain = !call.isLast;
-    const message: JobMessage = { kind: "your-turn", ticket, callsAgain };
+    const message: JobMessage = { kind: "your-turn", ticket, callsAgain, ...terms };
     this.#send({ kind: JOB_KIND, id }, message, (got) => {
       if (!isAnswer(got)) return;
-      const isTaken = got.kind === "handled" && (got.reply as JobReply).kind === "done";
-      if (!isTaken || !callsAgain) {
-        return this.#tellKey(key, { kind: "called", place, passed, isTaken });
+      const reply = got.kind === "handled" ? got.reply as JobReply : undefined;
+      const isTaken = reply?.kind === "done";
+      const answer = () => this.#tellKey(key, { kind: "called", place, passed, isTaken });
+      if (reply?.kind === "done" && reply.isFollower && !callsAgain && !terms.isTooSoon) {
+        // (order.T8)
+        return void followsHeldJob(this.system, id).then((isTooSoon) =>
+          isTooSoon ? this.#call(call, key, { isTooSoon }) : answer()
+        ).catch(reportIfBug);
       }
+      if (!isTaken || !callsAgain) return answer();
       if (this.#secondCalls.length === 0) this.#beginTick();
       this.#secondCalls[0]!.set(key, call);
     });

@@ -16,7 +16,8 @@
  * order.T6. A job that waits for its parents has no place, because they may need its key; only one that has begun keeps
  * its turn. The jobs that a flow releases together join in the flow's order. order.T7. A job that has inherited its key
  * has no place before it is due, because nobody has asked for the key to wait. Its deadline actor tells it that time,
- * since nothing else may look at it while its key is paused or its queue is full.
+ * since nothing else may look at it while its key is paused or its queue is full. order.T8. A job that is called before the
+ * one that it follows under its unique key takes the last place, because neither could finish.
  * @module
  */
 import { isBlockedBy } from "../job/blockers.ts";
@@ -28,7 +29,7 @@ import { draftOfMoment } from "../deadline/behaviour.ts";
 import { decodeJob, encodeJob, JOB_KIND, newJob, queueOfLane } from "../job/codec.ts";
 import { dueAtMs } from "../job/collect/list.ts";
 import { withBody } from "../job/commands/respec.ts";
-import type { JobMessage } from "../job/messages.ts";
+import type { JobMessage, JobReply } from "../job/messages.ts";
 import type { JobSpec } from "../job/spec.ts";
 import { isWaiting } from "../job/start.ts";
 import type { JobState } from "../job/state.ts";
@@ -129,18 +130,21 @@ export function takeTurn(
     const isKnown = !job.turn.isHeld && job.turn.watchedToMs === undefined;
     return unchanged(isKnown ? job : { ...job, turn });
   }
+  const reply: JobReply = isBlockedBy(job, "unique-key")
+    ? { kind: "done", isFollower: true }
+    : DONE;
   if (!job.turn.isHeld) {
     // (order.T5)
     return callsAgain || nowMs >= (job.turn.watchedToMs ?? -Infinity)
-      ? unchanged(job)
-      : transitionTo(job, { turn }, { nowMs });
+      ? unchanged(job, reply)
+      : transitionTo(job, { turn }, { nowMs, reply });
   }
   const state = job.runAtMs <= nowMs ? "pending" : job.state;
   const watched = callsAgain && { watchedToMs: nowMs + WATCHED_MS };
-  return transitionTo(job, { state, turn: { ...turn, ...watched } }, { nowMs });
+  return transitionTo(job, { state, turn: { ...turn, ...watched } }, { nowMs, reply });
 }
 
-/** `go-ahead`: from now on the job takes no place, like a child with the key of its caller. */
+/** `go-ahead`: from now on the job takes no place, like a child with the key of its caller. One that has ended only takes its turn. */
 export function goAhead(
   job: JobState,
   { ticket }: Extract<JobMessage, { readonly kind: "go-ahead" }>,
@@ -149,7 +153,9 @@ export function goAhead(
   if (job.turn?.ticket !== ticket || !job.turn.isHeld) return refused(job, "it no longer waits");
   const spec = { ...job.spec, keyOrigin: "caller" } as const;
   return withLogLine(
-    withBody(transitionTo({ ...job, spec }, {}, { nowMs })),
+    job.finishedAtMs === null
+      ? withBody(transitionTo({ ...job, spec }, {}, { nowMs }))
+      : unchanged({ ...job, turn: { ticket, isHeld: false } }),
     `${new Date(nowMs).toISOString()} this job goes ahead of the others of its key ` +
       `"${spec.concurrencyKey}", because the first of them waits for it`,
   );
@@ -190,6 +196,10 @@ export function awaitTurn(
     const left = moved(refused(job, "it can't have a place yet"), { job, joins: false, context });
     return withMoment(left, context);
   }
+  const isFollower = job.finishedAtMs === null && isBlockedBy(job, "unique-key");
+  if (message.isTooSoon && message.ticket === job.turn.ticket && isFollower) { // (order.T8)
+    return moved(refused(job, "it follows a later job"), { job, joins: true, context });
+  }
   return undefined;
 }
 
@@ -212,7 +222,8 @@ export function joinOrLeaveKey(
   terms: TurnTerms,
 ): JobStep {
   const after = step.state;
-  const isOver = !mayHavePlace(after) || message.kind === "go-ahead" ||
+  const isOver = !mayHavePlace(after) ||
+    message.kind === "go-ahead" && after.finishedAtMs === null ||
     isTooEarlyForPlace(after, context.nowMs);
   const hasMoved = after.spec.queue !== job.spec.queue ||
     after.spec.concurrencyKey !== job.spec.concurrencyKey;

@@ -1,13 +1,15 @@
 /**
  * Blocking jobs: which job the jobs that wait for an ordered or unique key wait for. That is the key's previous job, or,
- * once that has ended, its undo or child.
+ * once that has ended, its undo or child, or the job for whose turn its undos wait.
  * @module
  */
 import { blockersOf } from "../../actors/job/blockers.ts";
 import { ownJob } from "../../actors/job/ownership.ts";
 import { isUndoId } from "../../actors/job/submitting/child_ids.ts";
+import { isHeldParent } from "../../actors/job/waits/held_parent.ts";
 import { readFirstAtWork } from "../../actors/job/waits/winding_down_driver.ts";
 import { decodeOrderedKey, ORDERED_KEY_KIND } from "../../actors/order/behaviour.ts";
+import { readFirstOfKey } from "../../actors/order/deadlock_driver.ts";
 import { keyIdOf } from "../../actors/order/turns.ts";
 import { decodeUniqueKey, uniqueKeyId } from "../../actors/unique/behaviour.ts";
 import { isOver, label } from "../../actors/job/codec.ts";
@@ -43,10 +45,7 @@ export async function withBlockingJobs(
     const key = reason === "key-order"
       ? `key "${record.job.spec.concurrencyKey}"`
       : "its unique key";
-    const blockedBy = atWork.get(holder) ?? holder;
-    const whose = blockedBy === holder
-      ? ""
-      : `, ${isUndoId(blockedBy) ? "an undo" : "a child"} of the ended job ${holder}`;
+    const { id: blockedBy = holder, whose = "" } = atWork.get(holder) ?? {};
     const detail = `${key} is blocked by job ${blockedBy}${whose}`;
     return { ...record, waiting: { reason, detail, blockedBy } };
   });
@@ -87,22 +86,39 @@ function holderOf(key: Snapshot): { id: ActorId; relay?: ActorId | undefined } |
   return after === undefined ? undefined : { id: actorId(after) };
 }
 
-/** For each of the jobs that is winding down, an unfinished undo or descendant. */
+/** A job, and the rest of a sentence about it. */
+interface BlockingJob {
+  readonly id: ActorId;
+  readonly whose: string;
+}
+
+/** For each of the jobs that is winding down, an unfinished undo or descendant, or the job that its undos wait for. */
 async function jobsAtWorkFor(
   system: System,
   ids: readonly ActorId[],
-): Promise<Map<ActorId, ActorId>> {
+): Promise<Map<ActorId, BlockingJob>> {
   const found = ids.length === 0 ? [] : await system.readAll(ids, { indexOnly: true });
   const ended = found.flatMap((one) =>
     one?.index.labels.some((text) => ENDED.includes(text)) ? one.id : []
   );
-  const atWork = new Map<ActorId, ActorId>();
+  const atWork = new Map<ActorId, BlockingJob>();
   await mapConcurrently(ended, async (id) => {
     let job = ownJob(await system.read(id), {});
+    let jobId = id;
     while (job !== undefined && job.finishedAtMs !== null) {
+      const [ahead] = isHeldParent(job) ? await readFirstOfKey(system, jobId, job) : [];
+      if (ahead !== undefined) {
+        atWork.set(id, {
+          id: ahead,
+          whose: `, which the undos of the ended job ${jobId} wait for`,
+        });
+        return;
+      }
       const first = await readFirstAtWork(system, job);
-      if (first !== undefined) atWork.set(id, first.id);
-      job = first?.job;
+      if (first === undefined) return;
+      const whose = `, ${isUndoId(first.id) ? "an undo" : "a child"} of the ended job ${id}`;
+      atWork.set(id, { id: first.id, whose });
+      ({ id: jobId, job } = first);
     }
   });
   return atWork;

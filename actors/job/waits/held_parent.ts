@@ -1,11 +1,13 @@
 /**
  * HeldParent: a job that is retried takes the last place of its ordered key, and its attached children wait with it.
+ * So do its undos, if it ends before its turn.
  *
  * Intuition: children take no place, so they would run beside the job that has the turn. Whoever is about to retry or
  * create one asks the job first. A held job notes that, and repeats the news when it is no longer held.
  *
- * Invariants: waits.HP1. A held job's attached children are neither retried nor created. waits.HP2. While they wait, the
- * outbox has an entry for a later time with the same news, because a node of an earlier release repeats none.
+ * Invariants: waits.HP1. A held job's attached children are neither retried nor created, and no undo begins.
+ * waits.HP2. While they wait, the outbox has an entry for a later time with the same news, because a node of an earlier
+ * release repeats none.
  * @module
  */
 import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
@@ -19,16 +21,19 @@ import {
   refused,
   unchanged,
   withInserts,
+  withLogLine,
   withState,
 } from "../step.ts";
 import { largeInputChars } from "../value_limit.ts";
 import { attachedChildrenOf, type ChildNews, draftOfChildNews, hasLargeChild } from "./outbox.ts";
+import { isUndoing } from "./state.ts";
 
 /** How long after its creation that entry is told, ms (waits.HP2). */
 const REMINDER_AFTER_MS = 600_000;
 
 export function isHeldParent(job: JobState): boolean {
-  return job.finishedAtMs === null && job.waits !== undefined && isBlockedBy(job, "turn");
+  return job.waits !== undefined && isBlockedBy(job, "turn") &&
+    (job.finishedAtMs === null || isUndoing(job));
 }
 
 /** `hold-children`: refused if the job's children may go on (waits.HP1). */
@@ -40,15 +45,25 @@ export function holdChildren(
   if (!isHeldParent(job)) return refused(job, "it doesn't wait for its turn");
   if (job.waits!.holdsChildren && !isReminder) return unchanged(job);
   const later = { from: id, nowMs: nowMs + REMINDER_AFTER_MS, version };
-  return withInserts(unchanged({ ...job, waits: { ...job.waits!, holdsChildren: true } }), [
+  const step = withInserts(unchanged({ ...job, waits: { ...job.waits!, holdsChildren: true } }), [
     draftOfChildNews(later, { ...newsFor(id, job), remind: id }),
   ]);
+  if (job.finishedAtMs === null || isReminder) return step;
+  return withLogLine(
+    step,
+    `${new Date(nowMs).toISOString()} the undos wait for this job's turn in the order of its key ` +
+      `"${job.spec.concurrencyKey}"`,
+  );
 }
 
-/** Lets the children go on when the job has its turn, or no place. */
-export function releaseChildren(step: JobStep, { context: { id, nowMs } }: JobChange): JobStep {
+/** Repeats the news when the job has its turn or no place, and at its end, for which it needs its children's outcomes. */
+export function releaseChildren(
+  step: JobStep,
+  { before, context: { id, nowMs } }: JobChange,
+): JobStep {
   const job = step.state;
-  if (!job.waits?.holdsChildren || isHeldParent(job)) return step;
+  if (!job.waits?.holdsChildren) return step;
+  if (isHeldParent(job) && job.finishedAtMs === before.finishedAtMs) return step;
   const released = withState(step, { ...job, waits: { ...job.waits, holdsChildren: undefined } });
   // Without a version, because the commit may have other news of the job.
   return withInserts(released, [draftOfChildNews({ from: id, nowMs }, newsFor(id, job))]);

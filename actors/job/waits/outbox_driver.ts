@@ -65,6 +65,9 @@ type Item =
 /** Journals that one commit deletes. Each has a page of a fan-out. */
 const DROPPED_PER_COMMIT = 20;
 
+/** For when a child is retried that must not start before it is cancelled, ms from now. */
+const UNTIL_CANCELLED_MS = 600_000;
+
 const CANCEL: JobMessage = { kind: "cancel", by: BY_PARENT };
 const REVOKE: JobMessage = { kind: "revoke", by: BY_MAX_FAILURES };
 
@@ -179,8 +182,7 @@ export class ChildNewsDriver {
   async #recheck(id: ActorId): Promise<void> {
     const job = await this.#read(id);
     if (job === undefined || !isWindingDown(job)) return;
-    const place = await readDeadlocked(this.#options.system, id);
-    if (place !== undefined) await this.#send(place[0], { kind: "go-ahead", ticket: place[1] });
+    await this.#endDeadlock(id);
     if (!needsRecheck(job, this.#options.nowMs())) return;
     const first = await readFirstAtWork(this.#options.system, job);
     if (first !== undefined) await this.#recheck(first.id);
@@ -196,11 +198,16 @@ export class ChildNewsDriver {
     await this.#tellParent(id, lost);
   }
 
+  async #endDeadlock(id: ActorId): Promise<void> {
+    const place = await readDeadlocked(this.#options.system, id);
+    if (place !== undefined) await this.#send(place[0], { kind: "go-ahead", ticket: place[1] });
+  }
+
   /** (waits.HP2) */
   async #remind(id: ActorId): Promise<void> {
-    if (await this.#holdsChildren(id, { isReminder: true })) return;
+    if (await this.#holdsChildren(id, { isReminder: true })) return await this.#recheck(id);
     const job = await this.#read(id);
-    if (job?.finishedAtMs !== null) return;
+    if (job === undefined || job.finishedAtMs !== null && !isUndoing(job)) return;
     const children = attachedChildrenOf(job.waits);
     await forChildren(job.waits, children, (child) => this.#retry(child, { parent: id }));
     await this.#tellParent(id, [], { mustFill: true });
@@ -243,7 +250,10 @@ export class ChildNewsDriver {
       if (await this.#holdsChildren(parentId)) return;
       return await this.#retryIfAwaited(id, { parent: parentId, keepsFailed });
     }
-    const atMs = childRetryTimeOf(before);
+    // (waits.HP1) Such a parent has ended, and only needs to hear that this child is cancelled.
+    const atMs = !awaited.detached && isHeldParent(before!)
+      ? this.#options.nowMs() + UNTIL_CANCELLED_MS
+      : childRetryTimeOf(before);
     const reply = await this.#send(id, {
       kind: "retry",
       keepsTime: true,
@@ -326,6 +336,8 @@ export class ChildNewsDriver {
       const child = await this.#read(childId);
       if (child !== undefined && (child.state !== "cancelled" || isUndoing(child))) return;
     }
+    // (waits.HP1)
+    if (isHeldParent(job) && await this.#holdsChildren(id)) return await this.#endDeadlock(id);
     const message = await readUndo({
       journal: (query) => this.#options.system.journal(query),
       job: (id) => this.#read(id),

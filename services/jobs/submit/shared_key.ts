@@ -2,12 +2,15 @@
  * SharedKey: reads who holds a unique, debounce or throttle key, and asks for it, for submissions and retries.
  * @module
  */
+import { isBlockedBy } from "../../../actors/job/blockers.ts";
 import { decodeJob, isOver, JOB_KIND } from "../../../actors/job/codec.ts";
 import type { JobMessage, JobReply, OnBehalfOf } from "../../../actors/job/messages.ts";
 import { isOwn } from "../../../actors/job/ownership.ts";
+import type { JobSpec } from "../../../actors/job/spec.ts";
 import { owesSignals } from "../../../actors/job/waits/key_signal_state.ts";
 import { isWindingDown } from "../../../actors/job/waits/winding_down.ts";
 import type { Reserved } from "../../../actors/order/standing_driver.ts";
+import { keyIdOf } from "../../../actors/order/turns.ts";
 import {
   decodeUniqueKey,
   draftOfUniqueKey,
@@ -131,14 +134,27 @@ export async function storedKey(
   };
 }
 
+type FoundKey = Pick<SharedKeyState, "exists"> & Partial<Pick<SharedKeyState, "holder" | "job">>;
+
+/** Tells whether the key's job has taken a later place than the reservation, as far as clocks tell (order.T8). */
+function isRetriedBehind({ holder, job }: FoundKey, spec: JobSpec, { atMs }: Reserved): boolean {
+  if (!job || isOver(job) || holder?.retriedVersion === undefined) return false;
+  const retried = decodeJob(job);
+  return holder.dueAtMs > atMs && isBlockedBy(retried, "turn") &&
+    keyIdOf(retried.spec) === keyIdOf(spec);
+}
+
 /** Asks for the key that was `found`. A new one is created in the same commit (system.C7). Rejects with `Fault`. */
 export async function askForKey(
   { system, clock, ...deps }: SharedKeyDeps,
-  { hash, found }: { readonly hash: string; readonly found: Pick<SharedKeyState, "exists"> },
+  { hash, found }: { readonly hash: string; readonly found: FoundKey },
   message: Extract<UniqueKeyMessage, ReadHolder>,
 ): Promise<AskOutcome<UniqueKeyReply>> {
   const key = system.ref<UniqueKeyMessage, UniqueKeyReply>(UNIQUE_KEY_KIND, uniqueKeyId(hash));
-  const ticket = message.kind === "admit" && deps.reserved && { ticket: deps.reserved.place[1] };
+  const { reserved } = deps;
+  const ticket = message.kind === "admit" && reserved &&
+    !(message.holder.after !== undefined && isRetriedBehind(found, message.spec, reserved)) &&
+    { ticket: reserved.place[1] };
   const ask = () =>
     key.ask({ ...message, ...ticket }, {
       needsRoom: message.kind === "admit" && !deps.areAccepted,

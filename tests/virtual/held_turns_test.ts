@@ -1,0 +1,172 @@
+/** A job that runs again takes the last place of its ordered key: what waits with it, and what must not. */
+import assert from "node:assert/strict";
+import { decodeJob } from "../../actors/job/codec.ts";
+import { relayJob } from "../../actors/job/submitting/relay.ts";
+import { sharedKeyHash } from "../../actors/unique/names_driver.ts";
+import type { DedupRule } from "../../actors/unique/spec.ts";
+import type { JobDefinition } from "../../mod.ts";
+import { actorId } from "../../runtime/ids.ts";
+import type { Job } from "../../sdk/typescript/client/api_types.ts";
+import { submitOne } from "../../services/jobs/submit/lists.ts";
+import { deadlineNode, sla, SPAN_MS } from "../support/deadline_node.ts";
+import type { Json } from "../support/protocol_node.ts";
+
+const MINUTE_MS = 60_000;
+const ORDERED = { concurrencyKey: "k" };
+const UNIQUE = { unique: { key: "u", onConflict: "queue-one", shared: true } } as const;
+const declined = () => Object.assign(new Error("declined"), { retryable: false });
+const path = (id: string) => `/job/${encodeURIComponent(id)}`;
+
+async function shop() {
+  const ran: string[] = [];
+  const handlers: readonly JobDefinition<never>[] = [
+    {
+      name: "book",
+      async run(ctx) {
+        await ctx.step("hold", () => {}, { undo: { name: "release", ...ORDERED } });
+        await ctx.step("confirm", () => {});
+      },
+    },
+    { name: "release", run: () => void ran.push("undo") },
+    {
+      name: "holder",
+      async run(ctx) {
+        await ctx.step("begin", () => void ran.push("begin"));
+        await ctx.waitFor("go");
+        ran.push("end");
+      },
+    },
+    {
+      name: "sync",
+      run(ctx, text: string) {
+        ran.push(text);
+        if (text === "old" && ctx.attempt === 1) throw declined();
+      },
+    },
+    {
+      name: "caller",
+      run: (ctx) => ctx.call("sync", "old", { retry: { attempts: 1 }, undo: { name: "release" } }),
+    },
+    {
+      name: "careless",
+      async run(ctx) {
+        void ctx.waitFor("note");
+        await ctx.sleep(1_000);
+        throw declined();
+      },
+    },
+  ];
+  const node = await deadlineNode(handlers);
+  await node.ask("PUT /queue/default", { perKey: { ordered: true } });
+  const act = async (line: string, body?: Json) => {
+    const answer = await node.ask<Job>(line, body);
+    await node.pass(3_000);
+    return answer;
+  };
+  const submit = (job: Json) => act("POST /job", job);
+  return {
+    ...node,
+    ran,
+    act,
+    submit,
+    unfinished: async () => (await node.all("")).filter(({ finishedAt }) => finishedAt === null),
+    /** Submits a job with the keys of `like` as SQL does, and then a plain one. The relay stalls until the result is called. */
+    async relayAfter(like: string, aheadMs = 0): Promise<() => void> {
+      const { system, jobs } = node.world;
+      const read = system.read.bind(system);
+      const gate: DedupRule = { mode: "unique", windowMs: null, ...UNIQUE.unique };
+      const id = actorId(`${sharedKeyHash(gate)}@new`);
+      const { promise, resolve } = Promise.withResolvers<void>();
+      system.read = (one) => one === id ? promise.then(() => read(one)) : read(one);
+      const { spec } = decodeJob((await node.until(read(actorId(like))))!);
+      const job = { ...spec, name: "sync", payload: '"new"' };
+      const runAtMs = node.nowMs();
+      const relay = { ...relayJob(job, { id, gate, nowMs: runAtMs + aheadMs }), runAtMs };
+      await node.until(submitOne(jobs, { spec: relay, naming: { kind: "own", id: "relay" } }));
+      await submit({ name: "sync", payload: "plain", ...ORDERED });
+      return () => resolve();
+    },
+    /** Runs a job, and has it wait behind another for its second run. */
+    async behindHolder(request: Json, retry: Json = { fromStep: "confirm" }) {
+      const { id } = await submit({ ...ORDERED, ...request });
+      const holder = await submit({ name: "holder", ...ORDERED });
+      await act(`POST ${path(id)}/retry`, retry);
+      return { id, holder, letGo: () => act(`POST ${path(holder.id)}/signal/go`, {}) };
+    },
+  };
+}
+
+for (const cause of ["a user", "its deadline"]) {
+  Deno.test(`the undo of a rerun that ${cause} cancels waits for the job's turn`, async () => {
+    const { act, behindHolder, job, pass, ran, submit } = await shop();
+    const { id, letGo } = await behindHolder({ name: "book", ...cause !== "a user" && { sla } });
+    await submit({ name: "sync", payload: "next", ...ORDERED });
+    if (cause === "a user") await act(`DELETE ${path(id)}`);
+    await pass(cause === "a user" ? 11 * MINUTE_MS : SPAN_MS);
+    assert.equal((await job(id)).state, "cancelled");
+    await letGo();
+    assert.deepEqual(ran, ["begin", "end", "undo", "next"]);
+  });
+}
+
+Deno.test("a plain retry that is cancelled before its turn undoes nothing again", async () => {
+  const { act, behindHolder, ran, unfinished } = await shop();
+  const { id, letGo } = await behindHolder({ name: "caller" }, {});
+  await act(`DELETE ${path(id)}`);
+  assert.deepEqual(ran, ["old", "begin"]);
+  await act(`POST ${path(id)}/retry`, {});
+  await letGo();
+  assert.deepEqual([ran, await unfinished()], [["old", "begin", "end", "old"], []]);
+});
+
+Deno.test("the next job of a unique key names the job that its predecessor's undos wait for", async () => {
+  const { act, behindHolder, job, ran, submit } = await shop();
+  const { id, holder, letGo } = await behindHolder({ name: "book", ...UNIQUE });
+  await act(`DELETE ${path(id)}`);
+  const next = await submit({ name: "sync", payload: "next", ...UNIQUE });
+  const { waiting } = await job(next.id);
+  assert.equal(waiting?.blockedBy, holder.id);
+  assert.ok(waiting?.detail.endsWith(`which the undos of the ended job ${id} wait for`));
+  await letGo();
+  assert.deepEqual(ran, ["begin", "end", "undo", "next"]);
+});
+
+Deno.test("undos go ahead of their key's first job if that waits for them", async () => {
+  const { act, pass, ran, relayAfter, submit, unfinished } = await shop();
+  const { id } = await submit({ name: "book", ...UNIQUE, ...ORDERED });
+  const resume = await relayAfter(id);
+  await act(`POST ${path(id)}/retry`, { fromStep: "confirm" });
+  await act(`DELETE ${path(id)}`);
+  resume();
+  await pass(2 * MINUTE_MS);
+  assert.deepEqual([ran, await unfinished()], [["undo", "new", "plain"], []]);
+});
+
+const RETRIES = [
+  { when: "before", aheadMs: 0, order: ["old", "new", "plain"] },
+  { when: "after", aheadMs: 0, order: ["plain", "old", "new"] },
+  { when: "after", aheadMs: MINUTE_MS, order: ["plain", "old", "new"] },
+];
+
+for (const { when, aheadMs, order } of RETRIES) {
+  Deno.test(`a relayed job follows one of its unique key that is retried ${when} its call, whose clock is ${aheadMs} ms ahead`, async () => {
+    const { act, pass, ran, relayAfter, submit, unfinished } = await shop();
+    const { id } = await submit({ name: "sync", payload: "old", ...ORDERED, ...UNIQUE });
+    const holder = await submit({ name: "holder", ...ORDERED });
+    if (when === "before") await act(`POST ${path(id)}/retry`, {});
+    const resume = await relayAfter(id, aheadMs);
+    if (when === "after") await act(`POST ${path(id)}/retry`, {});
+    resume();
+    await act(`POST ${path(holder.id)}/signal/go`, {});
+    await pass(5_000);
+    assert.deepEqual([ran, await unfinished()], [["old", "begin", "end", ...order], []]);
+  });
+}
+
+Deno.test("a key's signal that a wait has taken stays with a job that fails", async () => {
+  const { all, job, submit } = await shop();
+  const { id } = await submit({ name: "careless", unique: { key: "u" }, signal: { name: "note" } });
+  const { state, signals } = await job(id);
+  assert.deepEqual([state, signals?.interrupted], ["failed", "note"]);
+  assert.equal((await all("name=careless")).length, 1);
+});
