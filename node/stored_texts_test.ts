@@ -186,7 +186,12 @@ Deno.test("schedules, webhooks and what belongs to jobs are read completely from
       body: '{"url":"http://127.0.0.1:9/none","description":null,"batch":1,"filter":{"states":' +
         '["completed"],"queues":[],"names":[],"tags":[],"progress":false},' +
         '"secret":{"kind":"text","text":"a secret for this test alone"},"name":"hook"}',
-    }, (snapshot) => encodeWebhook(decodeWebhook(snapshot))],
+    }, (snapshot) => {
+      const stored = encodeWebhook(decodeWebhook(snapshot));
+      const { unexpiring, roundAtMs, ...head } = JSON.parse(stored.head);
+      assert.deepEqual([unexpiring, roundAtMs], [{ from: 10, aside: [] }, null]);
+      return { ...stored, head: JSON.stringify(head) };
+    }],
     ["unique", {
       id: "uYb8DbtjGpqon873rhQrRbP3lesee5pQzVmAeu1zS6ok@unique",
       wakeMs: 600_000,

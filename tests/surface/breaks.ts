@@ -53,7 +53,7 @@ const INTENDED: Readonly<Record<string, readonly RegExp[]>> = {
     /^node.ts › .* › dropLateResults: is gone$/,
     /^node.ts › .* › (hasOlderNodes|lacksMaxFailures|isStrictByDefault|keyedWaits): is gone$/,
     // Those that only fed warnings.
-    /^node.ts › .* › (laterTags?|mixed|placeWarning|listWarnings): is gone$/,
+    /^node.ts › .* › (laterTags?|mixed|placeWarning|listWarnings|undo › step|job › step|isAhead): is gone$/,
   ],
   names: [
     // It told of fields in a query that were ignored.

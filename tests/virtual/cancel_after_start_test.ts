@@ -102,7 +102,9 @@ Deno.test("a declared cancelAfter reaches earlier jobs and schedules at their st
     await worker.report(attempt, { kind: "cancelled" });
     assert.equal((await job(id)).error?.name, "JobDeadlineExceeded");
     const log = JSON.stringify(await ask(`GET /job/${encodeURIComponent(id)}/logs`));
-    assert.match(log, /sla.cancelAfter that greet declares, so its 20s count from now/);
+    // A schedule's job has its handler's options from its fire on.
+    const told = /sla.cancelAfter that greet declares, so its 20s count from now/;
+    assert.equal(told.test(log), !isScheduled);
   }
 });
 

@@ -33,6 +33,7 @@ Deno.test("a job waits for a worker, says so, blocks nobody, and runs when one p
     name: "greet",
     queue: "default",
     revision: 7,
+    takesSubmitOrder: true,
     valueBytesMax: 2_097_152,
     payload: '{"to":"Ada"}',
     attempt: 1,
