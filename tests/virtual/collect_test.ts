@@ -195,7 +195,7 @@ Deno.test("searches, counts and purges see every item of an open list", async ()
   const where = "29.customer=customer-29";
   assert.equal(only(await lists(`&where=${where}`)).id, id);
   const purge = (search: string) =>
-    ask("POST /jobs/purge", { name: "greet", search, queued: true });
+    ask<{ refused: number }>("POST /jobs/purge", { name: "greet", search, queued: true });
   assert.equal((await purge("customer-29")).refused, 1);
   await purge("customer-");
   assert.deepEqual(await lists(), []);

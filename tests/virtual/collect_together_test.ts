@@ -17,7 +17,7 @@ const START_MS = Date.parse("2027-01-01T00:00:00Z");
 const numbers = (count: number, from = 0) => Array.from({ length: count }, (_, at) => from + at);
 const pathOf = (id: string) => `/job/${encodeURIComponent(id)}`;
 
-type Answer = Job & { jobs: Job[]; type: string; done: number };
+type Answer = Job & { jobs: Job[]; type: string; done: number; refused: number };
 
 /** The handler `digest` notes each list that it gets, and then does `run`. */
 function scene({ run, ...parts }: Partial<TestParts> & { readonly run?: Run } = {}) {

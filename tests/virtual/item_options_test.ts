@@ -348,7 +348,7 @@ Deno.test("a search that finds a list's name or tag means all its items", async 
     for (const payload of ["ann", "bob"]) {
       await ask("POST /job", { name: "greet", payload, tags: ["urgent"], collect: { wait: "5m" } });
     }
-    assert.equal((await ask("POST /jobs/cancel", { search })).done, 1);
+    assert.equal((await ask<{ done: number }>("POST /jobs/cancel", { search })).done, 1);
   }
 });
 
