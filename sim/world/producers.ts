@@ -2,6 +2,7 @@
  * Producers: submit the batches of ordered keys as the gateway does, and repeat a batch until all of it is accepted.
  * @module
  */
+import { UNDER_WAY_MS_MAX } from "../../gateway/http/retry_age.ts";
 import { Fault } from "../../runtime/fault.ts";
 import { actorId } from "../../runtime/ids.ts";
 import { BufferedFeed } from "../../services/events/buffered_feed.ts";
@@ -35,10 +36,11 @@ export class Producers {
     const { time, untilMs } = this.options;
     if (batch === undefined) return;
     let isAccepted = false;
+    const firstSentAtMs = time.nowMs;
     const send = (): void => {
       if (isAccepted || time.nowMs >= untilMs) return;
       time.after(REPEAT_AFTER_MS, send);
-      this.#submit(batch, () => {
+      this.#submit(batch, time.nowMs - firstSentAtMs, () => {
         if (!isAccepted) time.after(0, () => this.produce(rest));
         isAccepted = true;
       });
@@ -46,7 +48,8 @@ export class Producers {
     send();
   }
 
-  #submit(batch: readonly PlannedOrderedJob[], accepted: () => void): void {
+  /** `ageMs` is the time since the first try, which clients send as `Retry-Age`. */
+  #submit(batch: readonly PlannedOrderedJob[], ageMs: number, accepted: () => void): void {
     const { process, wall } = this.options.next();
     process?.life.enter(async () => {
       const { system, clock, boot } = process;
@@ -64,11 +67,12 @@ export class Producers {
         queues: QUEUES,
       };
       const submitAll: SubmitAll = (list, answer) => submissions.submitAll(deps, list, answer);
+      const repetition = ageMs > 0 && { triedAtMs: wall.nowMs() - ageMs - UNDER_WAY_MS_MAX };
       const results = await Promise.allSettled(
         batch.map(({ id, delayMs, spec }) =>
           submitOne({ submitAll }, {
             spec: { ...spec, runAtMs: wall.nowMs() + delayMs },
-            naming: { kind: "own", id },
+            naming: { kind: "own", id, ...repetition },
           })
         ),
       );
