@@ -49,7 +49,7 @@ export const transitions: Checker = {
           // It has taken items.
           (before.job.tail?.lines ?? 0) < (after.job.tail?.lines ?? 0) ||
           // A new owner commits it as it is, if it has no group of failures.
-          state === "retrying" && isDeepStrictEqual(before.job, after.job) ||
+          state === "retrying" && isSameJob(before.job, after.job) ||
           after.job.purged === true && FINAL.includes(state));
       // A child that is retried with its parent before it has started (waits.W12).
       const keepsTime = state === "cancelled" && after.job.state === "scheduled" && isChildId(id) &&
@@ -91,6 +91,11 @@ export const completion: Checker = {
     };
   },
 };
+
+/** A commit that changes nothing else notes the version of the job's last event. */
+function isSameJob(one: JobState, other: JobState): boolean {
+  return isDeepStrictEqual({ ...one, eventVersion: 0 }, { ...other, eventVersion: 0 });
+}
 
 function flawOf(job: JobState): string | null {
   if ((job.state === "running") !== (job.running !== null)) {
