@@ -72,7 +72,9 @@ export const priority: Checker = {
         if (event.kind === "weather") fair = event.profile === "fair";
         if (DISTURBING.has(event.kind)) disturbedAtMs = time.nowMs;
         if (event.kind === "reserved" && fair && time.nowMs > disturbedAtMs + 2 * PATIENCE_MS) {
-          const rank = ledger.committed(event.entry.id)?.job.spec.priority ?? 9;
+          // An entry may outlast its job, and a purge erases the priority.
+          const last = ledger.jobs.get(event.entry.id)?.commits.findLast(({ job }) => !job.purged);
+          const rank = last?.job.spec.priority ?? 9;
           const preferred = better(event.entry, rank);
           if (preferred) {
             fail(preferred, `${event.entry.id} of priority ${rank} got room before it`);
