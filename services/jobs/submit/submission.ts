@@ -119,7 +119,10 @@ export class UnorderedSubmissions {
     // Any other id may have been purged in order to be submitted again, by a request that never arrived.
     if (earlier === "gone" && isClientsId(id!)) return { kind: "taken", id: id! };
     const known = earlier === "none" ? naming : { ...naming, mayBeDeleted: true } as const;
-    return await this.#insertAlone(this.#admit({ ...submission, naming: known }));
+    const outcome = await this.#insertAlone(this.#admit({ ...submission, naming: known }));
+    // The job may have been deleted since it was read.
+    const wasSeen = outcome.kind === "untraceable" && earlier === "stored" && isClientsId(id!);
+    return wasSeen ? { kind: "taken", id: id! } : outcome;
   }
 
   #submitGated(

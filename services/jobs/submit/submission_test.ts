@@ -107,3 +107,15 @@ Deno.test("submit() stores a repeated tag once, whoever asks", async () => {
   const outcome = await submit(setup().deps, spec, generated);
   assert.deepEqual(outcome.kind === "accepted" && outcome.record.job.spec.tags, ["eu", "b7"]);
 });
+
+Deno.test("a repetition that has seen the job of a generated id counts as accepted, although that is deleted next", async () => {
+  for (const [id, expected] of [["0".repeat(26), "taken"], ["own", "untraceable"]] as const) {
+    const system = new FakeSystem(NOW_MS);
+    const { deps } = setup(system);
+    await submit(deps, specOf(), { kind: "own", id });
+    const readAll = system.readAll.bind(system);
+    system.readAll = (...asked) => readAll(...asked).finally(() => system.remove(actorId(id)));
+    const outcome = await submit(deps, specOf(), { kind: "own", id, triedAtMs: 0 });
+    assert.equal(outcome.kind, expected);
+  }
+});
