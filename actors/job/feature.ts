@@ -7,6 +7,7 @@ import { ifReadable } from "../../runtime/unreadable.ts";
 import type { Feature } from "../feature.ts";
 import { storedEntries } from "../outbox/outbox.ts";
 import { kindOfObserver } from "../schedule/ids.ts";
+import { settleLateJob } from "../unique/late_job_driver.ts";
 import { passOnSignals } from "../unique/successor_driver.ts";
 import { decodeJob, JOB_KIND } from "./codec.ts";
 import { ITEMS_STREAM } from "./collect/additions.ts";
@@ -39,6 +40,7 @@ export const jobFeature = {
       system,
       quotas,
       passOnSignals: (id) => passOnSignals(system, id, clock.wallMs()),
+      settleLateJob: (id) => settleLateJob(system, id),
       tellKey: (id, jobId) =>
         system.signal({ kind: kindOfObserver(id), id }, { kind: "job-over", jobId }),
       nowMs: () => clock.wallMs(),

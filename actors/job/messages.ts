@@ -244,7 +244,7 @@ type JobOrder =
     readonly kind: "adopted";
     /**
      * Instead: an earlier version has left out the labels of its group or its waits (an owner of such a version
-     * does nothing), or a retry is called off (unique.Q7).
+     * does nothing), or a retry or a deletion is called off (unique.Q7, unique.Q12).
      */
     readonly reindex?: true;
   }
@@ -258,6 +258,8 @@ type JobOrder =
   | Signed & {
     readonly kind: "cancel";
     readonly ifQueuedBeforeMs?: number;
+    /** Only if it has this version (unique.Q12). */
+    readonly ifVersion?: number;
     /** Only if it waits for its parents in an upfront flow. */
     readonly ifParked?: true;
   }

@@ -129,6 +129,9 @@ export function receive(
       return handlerKnown(job);
     case "cancel":
       if (message.ifParked && !mustPark(job)) return unchanged(job);
+      if (message.ifVersion !== undefined && message.ifVersion + 1 !== context.nextVersion) {
+        return refused(job, "it has changed in the meantime");
+      }
       return message.ifQueuedBeforeMs === undefined
         ? cancel(job, context)
         : cancelQueued(job, context, message.ifQueuedBeforeMs);

@@ -2,6 +2,7 @@
  * Dismiss: takes a failed job out of the inbox, or puts it back. It stays failed, so its listeners hear nothing.
  * @module
  */
+import { isBlockedBy } from "../blockers.ts";
 import type { JobState } from "../state.ts";
 import { DONE, type JobStep, refused, unchanged } from "../step.ts";
 
@@ -21,5 +22,7 @@ export function undismissed({ dismissed: _, ...job }: JobState): JobState {
 
 /** Commits a job as it is, which gives it a new version, and the labels of its group or its waits. */
 export function reindex(job: JobState): JobStep {
-  return unchanged(job.state === "pending" || job.state === "running" ? job : { ...job });
+  const stays = job.state === "running" ||
+    job.state === "pending" && !isBlockedBy(job, "unique-key"); // (unique.Q12)
+  return unchanged(stays ? job : { ...job });
 }

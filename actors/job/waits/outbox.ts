@@ -72,6 +72,8 @@ export interface ChildNews {
   readonly check?: readonly ActorId[] | undefined;
   /** A finished job whose unread signals go to its successor (key_signals.ts). */
   readonly passOn?: ActorId | undefined;
+  /** A job that may have been stored after its unique key dropped its reservation (unique.Q12). */
+  readonly late?: ActorId | undefined;
   /** The fan-outs of a parent's earlier run. Their journals can be too many to delete in one commit. */
   readonly drop?: { readonly parent: ActorId } & Pick<JobWaits, "itemPages"> | undefined;
 }

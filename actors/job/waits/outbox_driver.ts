@@ -58,7 +58,7 @@ type Item =
   | { readonly kind: "over"; readonly key: ActorId }
   | { readonly kind: "revoke"; readonly stopLine: string | undefined }
   | { readonly kind: "item"; readonly child: ActorId }
-  | { readonly kind: "pass-on" }
+  | { readonly kind: "pass-on" | "late" }
   | { readonly kind: "retry" } & ChildRetry
   | { readonly kind: "drop"; readonly streams: readonly string[] };
 
@@ -76,6 +76,8 @@ export interface ChildNewsOptions {
   readonly quotas: FanOutQuotas;
   /** Creates the job's successor. Rejects if that has to be repeated. */
   readonly passOnSignals: (id: ActorId) => Promise<void>;
+  /** Releases or deletes a job that has lost the reservation of its unique key. Rejects likewise. */
+  readonly settleLateJob: (id: ActorId) => Promise<void>;
   /** Tells a unique key that its job has wound down. The key also asks by itself, so this may be lost. */
   readonly tellKey: (key: ActorId, jobId: ActorId) => void;
   readonly nowMs: () => number;
@@ -102,6 +104,7 @@ export class ChildNewsDriver {
       else if (item.kind === "revoke") await this.#revokeChildren(id, item.stopLine);
       else if (item.kind === "retry") await this.#retry(id, item);
       else if (item.kind === "pass-on") await this.#options.passOnSignals(id);
+      else if (item.kind === "late") await this.#options.settleLateJob(id);
       else if (item.kind === "over") this.#options.tellKey(item.key, id);
       else if (item.kind === "recheck") await this.#recheck(id);
       else if (item.kind === "remind") await this.#remind(id);
@@ -411,7 +414,7 @@ function itemsOf(
 ): readonly OutboxItem<Item>[] {
   if (news.remind) return [{ to: news.remind, item: { kind: "remind" } }];
   const { ended, fill, cancel = [], revoke, stopLine, retry, drop, check = [], passOn } = news;
-  const { item, over, recheck, readsLarge } = news;
+  const { item, over, recheck, late, readsLarge } = news;
   const size = readsLarge && { isLarge: true };
   const items: OutboxItem<Item>[] = cancel.map((to) => ({ to, item: { kind: "cancel" }, ...size }));
   if (retry) {
@@ -438,6 +441,7 @@ function itemsOf(
   if (over) items.push({ to: over.jobId, item: { kind: "over", key: over.key } });
   if (recheck) items.push({ to: recheck, item: { kind: "recheck" } });
   if (passOn) items.push({ to: passOn, item: { kind: "pass-on" } });
+  if (late) items.push({ to: late, item: { kind: "late" } });
   if (drop) {
     items.push({ to: drop.parent, item: { kind: "drop", streams: fanOutJournalsOf(drop) } });
   }

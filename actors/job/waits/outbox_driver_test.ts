@@ -45,6 +45,7 @@ async function messagesOfRetry(
       system,
       quotas: NO_QUOTAS,
       passOnSignals: () => Promise.resolve(),
+      settleLateJob: () => Promise.resolve(),
       tellKey() {},
       nowMs: () => 0,
     })

@@ -58,6 +58,7 @@ for (const [what, job] of Object.entries(WAITS_FOR)) {
       system,
       quotas: NO_QUOTAS,
       passOnSignals: () => Promise.resolve(),
+      settleLateJob: () => Promise.resolve(),
       tellKey: (_key, jobId) => void told.push(jobId),
       nowMs: () => NOW_MS,
     });

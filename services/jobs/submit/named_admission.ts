@@ -2,7 +2,7 @@
  * NamedAdmission: gives a unique key to a job with an id of its own, in three commits (unique.Q8).
  *
  * Intuition: if this node dies after the first, the reservation runs out. If it dies after the second, the key finds the
- * job and releases it.
+ * job and releases it. A job that is stored too late for that is left to actors/unique/late_job_driver.ts.
  * @module
  */
 import { isBlockedBy } from "../../../actors/job/blockers.ts";
@@ -58,6 +58,7 @@ export async function admitNamed(
   });
   if (reserved.kind !== "replied") return reserved.kind === "missing" ? "outrun" : "busy";
   if (reserved.reply.kind !== "admitted") return "outrun";
+  if (!isFree) await keepStranded(deps, id);
   const outcome = isFree ? await own.insert(spec) : await own.taken();
   if (isFree && outcome.kind !== "accepted") return outcome;
   const stored = await key.ask({ kind: "stored", claim });
@@ -75,6 +76,14 @@ async function isStranded({ system }: SubmissionDeps, id: ActorId, spec: JobSpec
   const job = ownJob(await system.read(id), {});
   return job !== undefined && isBlockedBy(job, "unique-key") && job.finishedAtMs === null &&
     job.spec.uniqueKey === spec.uniqueKey;
+}
+
+/** Calls off the deletion of such a job, or rejects if that has begun (unique.Q12). */
+async function keepStranded({ system }: SubmissionDeps, id: ActorId): Promise<void> {
+  const asked = await system.ref<JobMessage, JobReply>(JOB_KIND, id)
+    .ask({ kind: "adopted", reindex: true });
+  if (asked.kind !== "replied") throw noAnswer(asked.kind);
+  if (decodeJob(asked.snapshot).state === "cancelled") throw noAnswer("cancelled");
 }
 
 /** Deletes a job that has lost its reservation. False: it has started, so the key had released it before. */
