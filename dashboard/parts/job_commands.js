@@ -38,8 +38,8 @@ const EMPTY = {
 const FINISHED = ["completed", "failed", "cancelled"];
 const OPEN_LIST =
   "The payload can't be edited while its list is open, because items that arrive meanwhile would " +
-  'be lost. To edit it, cancel the job and use "Edit and retry". Changing the queue or the ' +
-  "concurrency key closes the list.";
+  'be lost. To edit it, cancel the job and use "Edit and retry". Changing anything but its ' +
+  "due time closes the list.";
 
 /**
  * The buttons that the job's state allows.

@@ -206,7 +206,10 @@ Deno.test("a list closes when it is cancelled or moved or gets other options, an
   const { ask, addEach, job } = await scene();
   const changes: [string, string, Json | undefined, boolean][] = [
     ["PATCH", "", { priority: 5 }, false],
+    ["PATCH", "", { tags: ["a"] }, false],
+    ["PATCH", "", { retry: { attempts: 7 } }, false],
     ["PATCH", "", { delay: "1h" }, true],
+    ["PATCH", "", { delay: "1h", priority: 0, tags: [] }, true],
     ["PATCH", "", { queue: "other" }, false],
     ["PATCH", "", { concurrencyKey: "eve" }, false],
     ["DELETE", "", undefined, false],
@@ -215,6 +218,7 @@ Deno.test("a list closes when it is cancelled or moved or gets other options, an
     const collect = { key: `k${at}`, wait: "5m" };
     const id = only(await addEach(numbers(20), { collect }));
     await ask(`${method} /job/${encodeURIComponent(id)}${path}`, body);
+    assert.equal((await job(id)).collected.open, staysOpen, JSON.stringify(body));
     const ids = await addEach([20, 21], { collect });
     assert.equal(only(ids) === id, staysOpen, JSON.stringify(body));
     const { payload, collected } = await job(id);

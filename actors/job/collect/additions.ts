@@ -33,7 +33,7 @@ import {
   type OpenSpec,
   withAddition,
 } from "./list.ts";
-import { countAlike } from "./option_table.ts";
+import { countAlike, departuresOf } from "./option_table.ts";
 
 /** The journal with the additions to an open list. */
 export const ITEMS_STREAM = "items";
@@ -117,8 +117,8 @@ function added(job: JobState, { spec, message, context: { nowMs } }: Offering): 
 
 /**
  * Applies what follows for the job's list from any message but `collect`. It closes when the job
- * starts or ends, when a user changes whom it belongs to, or when it is due and expires. A closed one may get another
- * payload.
+ * starts or ends, when a user changes whom it belongs to or its options, or when it is due and expires. A closed one
+ * may get another payload.
  */
 export function settleList(step: JobStep, { before, message, context }: JobChange): JobStep {
   const { state } = step;
@@ -129,9 +129,12 @@ export function settleList(step: JobStep, { before, message, context }: JobChang
     const collect = { ...spec.collect, count: countOf(spec) };
     return withBody(withState(step, { ...state, spec: { ...spec, collect } }));
   }
-  const isMoved = spec.queue !== before.spec.queue ||
-    spec.concurrencyKey !== before.spec.concurrencyKey;
-  if (isMoved || !isUntouched(state) || isTooOld(state, context.nowMs)) return closing(step, spec);
+  const isChanged = spec.queue !== before.spec.queue ||
+    spec.concurrencyKey !== before.spec.concurrencyKey ||
+    message.kind === "update" && departuresOf(spec, before.spec).length > 0;
+  if (isChanged || !isUntouched(state) || isTooOld(state, context.nowMs)) {
+    return closing(step, spec);
+  }
   return step.carries?.body === undefined ? step : withState(step, { ...state, tail: undefined });
 }
 

@@ -39,19 +39,21 @@ export async function followsList({ page, complaints, url, client }: Visit): Pro
   await sees("The payload can't be edited while its list is open");
   await picture(page, "open-list-change");
   await add(4);
-  await page.getByLabel("Priority", { exact: true }).fill("7");
+  await page.getByLabel("Due", { exact: true }).fill(`${new Date().getFullYear() + 2}-06-01T12:00`);
   await press("Change");
   await sees(/^Changed$/);
 
   await sees(/^Collecting: 4 of 100 items/);
+  await add(5);
+  await sees(/^Collecting: 5 of 100 items/);
   await press("Cancel…");
-  await sees("Its list of 4 items doesn't move to another job.");
+  await sees("Its list of 5 items doesn't move to another job.");
   await page.keyboard.press("Escape");
 
   await page.goto(`${url}/#/import`);
   await page.getByLabel("Handler", { exact: true }).fill("digest");
   await page.getByLabel("Name of this import", { exact: true }).fill("events");
-  const buffer = Buffer.from("collect.key,n\nuser-7,5\nuser-7,6\n");
+  const buffer = Buffer.from("collect.key,n\nuser-7,6\nuser-7,7\n");
   await page.getByLabel("File of jobs", { exact: true })
     .setInputFiles({ name: "events.csv", mimeType: "text/csv", buffer });
   await press("Submit 2 jobs");
@@ -59,13 +61,22 @@ export async function followsList({ page, complaints, url, client }: Visit): Pro
   await press("Submit 2 jobs");
   await sees("2 not submitted");
 
-  const items = [1, 2, 3, 4, 5, 6].map((n) => ({ n }));
+  const items = [1, 2, 3, 4, 5].map((n) => ({ n }));
   await page.goto(`${url}/#/jobs/${encodeURIComponent(id)}`);
+  await sees(/^Collecting: 5 of 100 items/);
+  // Other options close the list.
+  await press("Change…");
+  await page.getByLabel("Priority", { exact: true }).fill("7");
+  await press("Change");
+  await page.getByText(/^Collecting: /).waitFor({ state: "detached" });
+
   await page.getByRole("link", { name: "Duplicate" }).click();
   await sees("The copy runs with this whole list");
   await press("Submit the job");
   await sees(/^Submitted$/);
-  const [copy, original] = await client.list("name=digest");
+  const [copy, imported, original] = await client.list("name=digest");
   assert.deepEqual((await client.finish(copy!.id)).result, items);
   assert.deepEqual([original?.id, original?.state, original?.payload], [id, "scheduled", items]);
+  // The import's tag gives its items a list of their own.
+  assert.deepEqual(imported?.payload, [{ n: 6 }, { n: 7 }]);
 }
