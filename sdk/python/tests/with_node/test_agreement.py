@@ -29,7 +29,7 @@ def status_of(call: Callable[[], object]) -> int:
         ({"retry": QUICKLY | {"not_on": ["LookupError"]}}, KeyError(), 1),
         ({"retry": QUICKLY}, orrery.JobError("no", retryable=False), 1),
         ({"retry": {"attempts": 2, "base": "1d"}}, orrery.JobError("no", retry_after="1ms"), 2),
-        ({"delivery": "at-most-once"}, KeyError(), 1),
+        ({"delivery": "at-most-once", "retry": {"base": "1ms"}}, KeyError(), 1),
     ],
 )
 def test_retry_rules(shared_rig: Rig, options: Any, error: Exception, attempts: int) -> None:
@@ -40,6 +40,11 @@ def test_retry_rules(shared_rig: Rig, options: Any, error: Exception, attempts: 
     assert failure_of(job)[0] == attempts
     expected = ["failed"] + ["retry"] * (attempts - 1)
     until(lambda: sorted(shared_rig.events.by_job.get(job.id, [])) == expected)
+
+
+def test_retries_of_an_at_most_once_job_are_refused(shared_rig: Rig) -> None:
+    with pytest.raises(orrery.RefusedError, match="400 retry: this job is at-most-once"):
+        shared_rig.client.submit("echo", 1, delivery="at-most-once", retry=QUICKLY)
 
 
 def test_what_attempts_know_and_a_retry_by_hand(rig: Rig, effects: Effects) -> None:

@@ -175,11 +175,12 @@ def test_items_with_other_options_get_another_list() -> None:
 def test_submit_many_returns_the_warnings() -> None:
     name = uuid.uuid4().hex
     plain: Any = {"name": name, "delay": "1h"}
+    dotted = plain | {"id": f"{name}/../a"}
     # A job with a key goes another way than the others.
-    keyed: Any = {"name": name, "debounce": {"key": name, "wait": "1h"}}
-    idle = {"delivery": "at-most-once", "retry": {"attempts": 2}}
+    keyed: Any = {"name": name, "unique": {"key": name}, "signal": {"name": "go"}}
+    elsewhere = keyed | {"concurrency_key": "ann"}
     with orrery.Client() as client:
-        outcomes = client.submit_many([plain, plain | idle, keyed, keyed | idle])
+        outcomes = client.submit_many([plain, dotted, keyed, elsewhere])
         assert [len(one.warnings) for one in outcomes] == [0, 1, 0, 1], outcomes
         for one in outcomes[:3]:
             client.job(one.id or "").cancel()
