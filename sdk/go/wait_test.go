@@ -168,15 +168,21 @@ func TestSignalThatALoserHasTakenIsLogged(t *testing.T) {
 }
 
 func TestSubmissionBeforeAWaitIsLoggedOnce(t *testing.T) {
-	run := func(ctx context.Context) {
+	waiting := func(ctx context.Context) {
 		must(testJob.SubmitOnCompletion(ctx, nil, nil))
 		for {
-			_ = Sleep(ctx, "", time.Hour)
+			_, _ = WaitFor[bool](ctx, "approval", nil)
 		}
 	}
+	sleeping := func(ctx context.Context) {
+		must(testJob.SubmitOnCompletion(ctx, nil, nil))
+		_ = Sleep(ctx, "", time.Hour)
+	}
+	approved := []*waitOutcome{{ID: "signal:1:approval", Check: "approval", Result: "true"}}
 	checkReplays(t, map[string]replayCase{
-		"first":  {run: run, want: "submit, log, waiting"},
-		"replay": {waits: &storedWaits{Ended: []*waitOutcome{{ID: "sleep:1:sleep"}}, ResumeAt: new(0)}, run: run, want: "submit, waiting"},
+		"first":  {run: waiting, want: "submit, log, waiting"},
+		"replay": {waits: &storedWaits{Ended: approved, ResumeAt: new(0)}, run: waiting, want: "submit, waiting"},
+		"sleep":  {run: sleeping, want: "submit, waiting"},
 	})
 }
 
