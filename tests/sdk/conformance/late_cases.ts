@@ -19,8 +19,11 @@ import {
 } from "./scene.ts";
 import { emit, read } from "./stream_cases.ts";
 
-/** In its step's first run, it goes on without an error when it is told to stop. */
-const CUT_OFF = [CHECKPOINT, ...[say("waiting"), caught(UNTIL_STOPPED)].map(fresh)];
+/** Until the job has a checkpoint, it waits, and goes on without an error when it is told to stop. */
+const CUT_OFF = [say("waiting"), caught(UNTIL_STOPPED)].map(fresh);
+/** A step whose first run is cut off after these actions. Once it has emitted, it couldn't save its checkpoint. */
+const cutOff = (...actions: Action[]) =>
+  step("answer", CHECKPOINT, ...actions, ...CUT_OFF, value("whole"));
 const WHOLE = [["whole"]];
 const DROPPED =
   /^the step "answer" returned after it was told to stop.*so it is dropped.*keep_?late_?result$/i;
@@ -119,7 +122,7 @@ export const LATE_CASES: Record<string, (scene: Scene) => Promise<void>> = {
     // In asyncio, only a step with an undo isn't cancelled.
     const undo = { name: scene.name("echo"), queue: scene.queue, payload: null };
     const pay = step("pay", say("paying"), { op: "hear", text: "stopped" }, value("paid"));
-    const branches = [[{ ...pay, undo }], [step("answer", ...CUT_OFF, value("whole"))]];
+    const branches = [[{ ...pay, undo }], [cutOff()]];
     const paid = await scene.script([{ op: "settled", branches }]);
     await Promise.all([first.says(paid, "paying"), waiting(first, paid)]);
     first.signal("SIGTERM");
@@ -131,14 +134,13 @@ export const LATE_CASES: Record<string, (scene: Scene) => Promise<void>> = {
 
   async "late: a deploy drops the results of steps that have heard of it"(scene) {
     const first = await scene.worker({ stopMs: 1 });
-    const end = [...CUT_OFF, value("whole")];
     const script = (action: Action) => scene.script([action]);
-    const own = await script(step("answer", fresh(emit("half")), emit("text"), ...end));
-    const inner = await script(step("outer", step("answer", emit("text"), ...end)));
-    const around = await script(
-      step("answer", { ...step("inner", emit("text")), key: "1" }, ...end),
-    );
-    const silent = await script(step("answer", ...end));
+    const own = await script(cutOff(fresh(emit("half")), emit("text")));
+    const inner = await script(step("outer", cutOff(emit("text"))));
+    // The chunks of an inner step don't keep a step from saving a checkpoint.
+    const part = { ...step("inner", emit("text")), key: "1" };
+    const around = await script(step("answer", part, CHECKPOINT, ...CUT_OFF, value("whole")));
+    const silent = await script(cutOff());
     for (const id of [own, inner, around, silent]) await waiting(first, id);
     await read(scene, own, 2);
     first.signal("SIGTERM");
@@ -162,9 +164,7 @@ export const LATE_CASES: Record<string, (scene: Scene) => Promise<void>> = {
     scene,
   ) {
     await scene.worker();
-    const id = await scene.script([
-      step("answer", emit("text"), ...CUT_OFF, value("whole")),
-    ]);
+    const id = await scene.script([cutOff(emit("text"))]);
     await read(scene, id, 1);
     await scene.api("DELETE", `/job/${id}`);
     assert.deepEqual(await read(scene, id), [["answer", "text"], "discard answer", "cancelled"]);
@@ -225,7 +225,7 @@ export const LATE_CASES: Record<string, (scene: Scene) => Promise<void>> = {
 
   async "late: the attempt's timeout leaves no half answer"(scene) {
     await scene.worker();
-    const answer = step("answer", emit("text"), ...CUT_OFF, value("whole"));
+    const answer = cutOff(emit("text"));
     const options = { timeout: "5s" };
     const ids = [
       await scene.script([answer], options),
