@@ -68,21 +68,24 @@ export const OPTION_CASES: Record<string, (scene: Scene) => Promise<void>> = {
 
   async "options: a lower concurrency holds at once, and a higher one is used"(scene) {
     const worker = await scene.worker({ concurrency: 5 });
-    const set = (concurrency: number) => scene.script([{ op: "setConcurrency", concurrency }]);
-    await scene.ends(await set(2));
-    const ids = [];
-    for (let n = 0; n < 4; n++) ids.push(await scene.script([say("start"), UNTIL_STOPPED]));
+    const set = (concurrency: number): Action => ({ op: "setConcurrency", concurrency });
+    await scene.ends(await scene.script([set(2)]));
+    // A running job raises it: between nodes, even a job with a priority may not get the next free slot.
+    const script = [say("start"), { op: "try", do: [UNTIL_STOPPED] }, set(6)];
+    const ids: string[] = [];
+    for (let n = 0; n < 4; n++) ids.push(await scene.script(script));
     const started = (count: number) =>
       until(() => {
         const starts = worker.allSaid().filter(({ text }) => text === "start");
         return starts.length >= count && starts.map(({ jobId }) => jobId);
       }, () => `${count} starts`);
-    const [first] = await started(2);
+    const running = await started(2);
     await declares(scene, 2);
-    const raising = await scene.script([{ op: "setConcurrency", concurrency: 6 }], { priority: 9 });
+    for (const id of ids.filter((id) => !running.includes(id))) {
+      await scene.reach(id, ({ state }) => state === "pending");
+    }
     assert.equal((await started(2)).length, 2);
-    await scene.api("DELETE", `/job/${first}`);
-    await scene.ends(raising);
+    await scene.api("DELETE", `/job/${running[0]}`);
     assert.deepEqual((await started(4)).toSorted(), ids.toSorted());
     await declares(scene, 6);
   },
