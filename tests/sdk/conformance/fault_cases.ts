@@ -13,6 +13,7 @@ import {
   CHECKPOINT,
   CONTEXT,
   KEYS,
+  ONCE,
   outcomes,
   say,
   type Scene,
@@ -22,7 +23,6 @@ import {
 
 const LEASE_MS = 4_000;
 const SHORT_LEASE = { leaseMs: LEASE_MS };
-const ONCE = { delivery: "at-most-once" };
 
 function assertSoon(sinceMs: number, atMs: number): void {
   const tookMs = Math.round(atMs - sinceMs);

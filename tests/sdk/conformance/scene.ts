@@ -41,6 +41,8 @@ export const CHECKPOINT: Action = { op: "checkpoint", value: "begun" };
 export const UNTIL_STOPPED: Action = { op: "sleep", ms: 600_000 };
 export const FAIL: Action = { op: "fail", name: "Flaky", message: "try again" };
 export const FAIL_FIRST: Action = { ...FAIL, attempt: 1 };
+/** The options of an at-most-once job, without the `retry` that scripts otherwise have. */
+export const ONCE = { delivery: "at-most-once", retry: undefined };
 
 /** Values that are easily damaged on the way. */
 export const AWKWARD = {

@@ -7,7 +7,7 @@ import { pause } from "../../support/eventually.ts";
 import { LONG } from "../../support/test_length.ts";
 import type { Balancer, Seen } from "./balancer.ts";
 import { until } from "./program.ts";
-import { CHECKPOINT, outcomes, say, type Scene, step, UNTIL_STOPPED } from "./scene.ts";
+import { CHECKPOINT, ONCE, outcomes, say, type Scene, step, UNTIL_STOPPED } from "./scene.ts";
 import { WAYS } from "./ways.ts";
 
 interface Work {
@@ -22,7 +22,6 @@ const LEAVE_MS = 10_000;
 const BEAT_MS = 50;
 const LEAVE_BEATS = 290;
 const LEASE_MS = 15_000;
-const ONCE = { delivery: "at-most-once" };
 const REPORTING = Array(1_000).fill([CHECKPOINT, { op: "sleep", ms: 500 }]).flat();
 
 const workOf = ({ body }: Pick<Seen, "body">): Work => JSON.parse(body);
