@@ -92,7 +92,10 @@ nodeSuite("what can be made of a job", { handlers: ["ledger", "stepwise"] }, {
     const others = [await submit(2), await submit(3), await submit(4)];
     const ids = new Set(others.map(({ id }) => id));
     assert.ok(ids.size === 1 && !ids.has(first.id));
-    assert.match((await client.job(others[0]!.id)).waiting?.detail ?? "", /with the same key/);
+    assert.match(
+      (await client.job(others[0]!.id)).waiting?.detail ?? "",
+      /its unique key is blocked by job/,
+    );
     await client.cancel(first.id);
     const last = await client.reach(others[0]!.id, "completed");
     assert.deepEqual(last.payload, { ms: 0, n: 4 });
