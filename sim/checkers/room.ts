@@ -61,6 +61,8 @@ export const priority: Checker = {
         if (!commit || file.id === id || tracker.reserved.has(file.id)) continue;
         const { spec, runAtMs, waiting } = commit.job;
         if (waiting === "handler" && time.nowMs <= newcomerLoadedAtMs(plan)) continue;
+        // Keys take turns with the jobs that have none, whatever their priorities.
+        if (spec.concurrencyKey) continue;
         const waits = laneOf(spec.queue) === lane && commit.snapshot.index.wakeAtMs !== null &&
           runAtMs <= wallMs - PATIENCE_MS && commit.atMs <= time.nowMs - PATIENCE_MS;
         if (waits && spec.priority > rank) return file.id;
