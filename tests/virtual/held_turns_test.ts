@@ -17,6 +17,12 @@ const UNIQUE = { unique: { key: "u", onConflict: "queue-one", shared: true } } a
 const declined = () => Object.assign(new Error("declined"), { retryable: false });
 const path = (id: string) => `/job/${encodeURIComponent(id)}`;
 
+interface Purged {
+  readonly starts?: readonly string[];
+  readonly cursor: string | null;
+  readonly asOf?: string;
+}
+
 async function shop() {
   const ran: string[] = [];
   const handlers: readonly JobDefinition<never>[] = [
@@ -87,9 +93,9 @@ async function shop() {
       return () => resolve();
     },
     /** Runs a job, and has it wait behind another for its second run. */
-    async behindHolder(request: Json, retry: Json = { fromStep: "confirm" }) {
+    async behindHolder(request: Json, retry: Json = { fromStep: "confirm" }, ahead: Json = {}) {
       const { id } = await submit({ ...ORDERED, ...request });
-      const holder = await submit({ name: "holder", ...ORDERED });
+      const holder = await submit({ name: "holder", ...ORDERED, ...ahead });
       await act(`POST ${path(id)}/retry`, retry);
       return { id, holder, letGo: () => act(`POST ${path(holder.id)}/signal/go`, {}) };
     },
@@ -108,6 +114,42 @@ for (const cause of ["a user", "its deadline"]) {
     assert.deepEqual(ran, ["begin", "end", "undo", "next"]);
   });
 }
+
+for (const limit of [1, 9]) {
+  Deno.test(`a purge in batches of ${limit} names the start behind a job that it only cancels`, async () => {
+    const { ask, behindHolder, pass, ran, submit } = await shop();
+    await behindHolder({ name: "book", tags: ["old"] }, undefined, { tags: ["old"] });
+    await submit({ name: "sync", payload: "gone", tags: ["old"], ...ORDERED });
+    const next = await submit({ name: "sync", payload: "next", ...ORDERED });
+    const startsOf = async (terms: Json) => {
+      const starts: string[] = [];
+      for (let from: Json = {};;) {
+        const body = { queued: true, tag: "old", limit, ...terms, ...from };
+        const { cursor, asOf, ...answer } = await ask<Purged>("POST /jobs/purge", body);
+        starts.push(...answer.starts ?? []);
+        if (cursor === null) return starts;
+        from = { cursor, asOf };
+      }
+    };
+    assert.deepEqual(await startsOf({ dryRun: true }), [next.id]);
+    assert.deepEqual(await startsOf({}), [next.id]);
+    await pass(3_000);
+    assert.deepEqual(ran, ["begin", "undo", "next"]);
+  });
+}
+
+Deno.test("a purge names the job whose undos get the turn, and the job behind it", async () => {
+  const { act, ask, behindHolder, pass, ran, submit } = await shop();
+  const { id, holder } = await behindHolder({ name: "book" });
+  const next = await submit({ name: "sync", payload: "next", ...ORDERED });
+  await act(`DELETE ${path(id)}`);
+  for (const dryRun of [true, false]) {
+    const body = { queued: true, ids: [holder.id], dryRun };
+    assert.deepEqual((await ask<Purged>("POST /jobs/purge", body)).starts, [id, next.id]);
+  }
+  await pass(3_000);
+  assert.deepEqual(ran, ["begin", "undo", "next"]);
+});
 
 Deno.test("a plain retry that is cancelled before its turn undoes nothing again", async () => {
   const { act, behindHolder, ran, unfinished } = await shop();

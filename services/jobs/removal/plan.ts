@@ -96,12 +96,8 @@ export class Plan {
     return step;
   }
 
-  /** The first of these jobs that the whole request doesn't remove. */
-  async firstToStay(jobs: readonly KnownJob[]): Promise<KnownJob | undefined> {
-    for (const known of jobs) if (!await this.#removes(known)) return known;
-  }
-
-  async #removes(known: KnownJob): Promise<boolean> {
+  /** Tells whether the whole request removes the job. */
+  async removes(known: KnownJob): Promise<boolean> {
     const step = known.isSelected ? await this.stepOf(known) : undefined;
     return step !== undefined && isRemoved(step) && step.refusal === undefined;
   }

@@ -8,6 +8,7 @@ import { keepsOutcome } from "../../../actors/flow/upfront/nodes.ts";
 import { ownJob } from "../../../actors/job/ownership.ts";
 import type { JobState } from "../../../actors/job/state.ts";
 import { BY_PURGE } from "../../../actors/job/upfront.ts";
+import { isUndoing } from "../../../actors/job/waits/state.ts";
 import { reportIfBug } from "../../../runtime/caught_bug.ts";
 import type { Clock } from "../../../runtime/clock.ts";
 import type { ActorId } from "../../../runtime/ids.ts";
@@ -91,6 +92,8 @@ export class Removal {
   readonly #flowRefusals = new Map<string, Unmet | undefined>();
   /** The ordinary flows that go on after the cancellation of this page's jobs, and so keep them. */
   #keepers = new Set<string>();
+  /** When the request's first batch began, ms. */
+  readonly #beganMs: number;
 
   constructor(
     private readonly deps: RemovalDeps,
@@ -98,6 +101,7 @@ export class Removal {
     private readonly passes = new Passes(undefined),
   ) {
     this.consequences = new Consequences(deps.system, request);
+    this.#beganMs = request.asOfMs === undefined ? deps.clock.wallMs() : request.asOfMs - 1;
   }
 
   /**
@@ -269,12 +273,28 @@ export class Removal {
         warnings.push("flowGoesOn");
       }
       for (const jobs of followers[at] ?? []) {
-        const next = await plan.firstToStay(jobs);
-        if (next?.isVisible) starts.push(next.id);
+        for (const next of await this.#heirsAmong(jobs, plan)) {
+          if (next.isVisible) starts.push(next.id);
+        }
       }
       forecasts.set(step, { starts, warnings });
     }
     return forecasts;
+  }
+
+  /**
+   * The followers that get a key: the first that stays unfinished, and those before it whose undos wait for the turn. A
+   * job that this request has cancelled is left out, as in its dry run, because `undos` tells of it.
+   */
+  async #heirsAmong(followers: readonly KnownJob[], plan: Plan): Promise<KnownJob[]> {
+    const heirs: KnownJob[] = [];
+    for (const known of followers) {
+      const { job } = known;
+      if (job.finishedAtMs === null) {
+        if (!await plan.removes(known)) return [...heirs, known];
+      } else if (job.finishedAtMs < this.#beganMs && isUndoing(job)) heirs.push(known);
+    }
+    return heirs;
   }
 
   /** For a purge of queued jobs: notes the flows that will keep their jobs, and returns those that it ends. */
