@@ -5,7 +5,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Command } from "./commands.ts";
 import { type Interval, itemsOf, type Promises } from "./promises.ts";
-import { expect, isOpen, type Job, type Scene } from "./scene.ts";
+import { expect, heldUndosOf, isOpen, type Job, type Scene } from "./scene.ts";
 import type { Fault, Json } from "./site.ts";
 
 /** What the answers to a command say together. */
@@ -157,10 +157,14 @@ function checkFields({ shows = {}, targets }: Command, { after }: Interval): voi
   }
 }
 
-function newUndos({ before, after }: Interval): Job[] {
-  return [...after.values()].filter(({ id, payload }) =>
+/** How many undos have become due: those that have begun or wait for their job's turn, less those that waited before. */
+function newUndos({ before, after }: Interval): number {
+  const held = (jobs: Interval["after"]) =>
+    [...jobs.values()].reduce((sum, job) => sum + heldUndosOf(job), 0);
+  const begun = [...after.values()].filter(({ id, payload }) =>
     payload.role === "refund" && !before.has(id)
   );
+  return begun.length + held(after) - held(before);
 }
 
 function checkPreview(
@@ -182,10 +186,10 @@ function checkPreview(
   // A parent that gets the error of its child is named, but nobody knows whether it will fail.
   const hasBegun = interval.starts.some(({ payload }) => payload.role === "subject");
   expect(
-    undone.length === preview.undos ||
+    undone === preview.undos ||
       hasBegun && line.endsWith("cancel"),
     "undos",
-    `the dry run named ${preview.undos} undos, and ${undone.length} began`,
+    `the dry run named ${preview.undos} undos, and ${undone} became due`,
   );
   expect(
     isDeepStrictEqual(preview.starts, told.starts),
@@ -203,7 +207,7 @@ function checkPurge(
   // A cancelled job stays for its undos, or for its ordinary flow.
   const kept = targets.filter(({ id }) =>
     isOpen(before.get(id)) &&
-    ((after.get(id)?.undos as [])?.length ||
+    (after.get(id)?.undos.length ||
       id.startsWith("f/") && after.get(id)?.state === "cancelled")
   );
   expect(

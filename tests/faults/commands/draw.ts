@@ -39,6 +39,7 @@ const CALLS: readonly Program[] = [
 
 const CONFLICTS: readonly Json[] = [
   { onConflict: "replace" },
+  { onConflict: "queue-one", shared: true },
   { onConflict: "reject", window: "1h" },
   { onConflict: "keep", ifRunning: "queue-one" },
   { onConflict: "keep", window: "1h", ifDelayed: "replace", ifFailed: "keep", extend: true },
@@ -113,8 +114,16 @@ function drawCommand(scene: Scene, random: Random): ReturnType<Maker> {
   const possible = Object.values(COMMANDS).flatMap((make) => make(scene) ?? []);
   // Many commands need a job that has ended, and few scenes have a flow or a key.
   const favoured = possible.filter(({ line }) => /^DELETE|\/flow|^POST \/job$/.test(line));
-  const command = random.pick(favoured.length > 0 && random.chance(0.3) ? favoured : possible);
+  // A key has many rules, and each needs a second submission that the node accepts.
+  const again = COMMANDS["submit again"]!(scene);
+  const command = again && random.chance(0.2)
+    ? again
+    : random.pick(favoured.length > 0 && random.chance(0.3) ? favoured : possible);
   const { body, targets: [job] } = command;
+  const rule = ["debounce", "throttle"].find((name) => body?.[name]);
+  if (body && rule && random.chance(0.5)) {
+    return { ...command, body: { ...body, [rule]: { ...body[rule] as Json, shared: true } } };
+  }
   if (body?.unique) {
     const unique = random.pick([body.unique, ...CONFLICTS.map((one) => ({ key: "u", ...one }))]);
     // A signal can't have other rules.

@@ -2,7 +2,7 @@
  * Promises: checks docs/guarantees.md against the jobs that the API shows and the calls of their handlers.
  * @module
  */
-import { expect, isOpen, type Job, QUEUE, type Scene, type Start } from "./scene.ts";
+import { expect, heldUndosOf, isOpen, type Job, QUEUE, type Scene, type Start } from "./scene.ts";
 
 /** A job says after a second that it waits for a slot. */
 const SETTLE_MS = 1_200;
@@ -180,7 +180,8 @@ export class Promises {
       check(atMs > scene.site.nowMs - SETTLE_MS, "has outlived its cancelAfter");
       const hasNoTime = cancelAfter < Infinity && atMs === Infinity;
       // Of a job that waits for its turn and for its unique key, only the former is shown.
-      const waitsForKey = /same key has not finished/.test(JSON.stringify(job.waiting)) ||
+      const waitsForKey =
+        /^its unique key is blocked|same key has not finished/.test(job.waiting?.detail ?? "") ||
         job.waiting?.reason === "key-order" && typeof job["uniqueKey"] === "string";
       const follows = waitsForKey || job.waiting?.reason === "flow-parents";
       check(!hasNoTime || follows, "has no time for its cancelAfter");
@@ -190,6 +191,20 @@ export class Promises {
       check(Date.parse(String(job["finishedAt"])) > atMs, "was cancelled before its time");
       check(job.error?.name === "JobDeadlineExceeded", "doesn't name its deadline");
     }
+  }
+
+  /** Undos begin at once, unless their job has ended before its turn, and that has not come yet. */
+  #checkUndos(job: Job): void {
+    if (heldUndosOf(job) === 0) return;
+    const { scene } = this;
+    const place = this.#places.get(job.id);
+    const isBehind = scene.jobs.some((other) => {
+      const ahead = this.#places.get(other.id);
+      return other !== job && place !== undefined && ahead?.key === place.key &&
+        ahead.place <= place.place &&
+        (isOpen(other) || other.undos.some(({ state }) => state === "running"));
+    });
+    scene.check(isBehind, "undos", `those of ${job.id} don't begin`);
   }
 
   #checkJob(job: Job, old: Job | undefined, may: readonly Licence[]): void {
@@ -207,6 +222,7 @@ export class Promises {
       this.scene.check(isExplained, "unexplained", `${id} waits, and doesn't say why`);
     }
     this.#checkCancelAfter(job, old);
+    this.#checkUndos(job);
     if (state === old?.state) return;
     if (state === "completed") {
       this.scene.check(

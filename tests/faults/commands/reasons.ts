@@ -200,9 +200,11 @@ export async function impose(
   const { request } = scene;
   const hasBegun = reasons.some(({ wait }) => wait);
   const flow = reasons.find(({ flow }) => flow)?.flow;
+  // An at-most-once job can't ask for retries.
+  const attempts = request.delivery === "at-most-once" ? 1 : HOURLY.attempts;
   Object.assign(
     request,
-    { retry: { ...request.retry as Json, ...HOURLY } },
+    { retry: { ...request.retry as Json, ...HOURLY, attempts } },
     ...reasons.map(({ job }) => job),
   );
   const id = request.debounce ?? request.throttle ?? request.signal ? undefined : "subject";

@@ -26,8 +26,9 @@ export interface Job extends Json {
   readonly runAt: string | null;
   readonly error: { readonly name: string; readonly message: string } | null;
   readonly upfront: { readonly waiting: boolean } | null;
-  readonly waiting: { readonly reason: string } | null;
+  readonly waiting: { readonly reason: string; readonly detail: string } | null;
   readonly waitingFor: readonly { readonly kind: string }[];
+  readonly undos: readonly { readonly state: string }[];
   readonly sla: {
     readonly breached: readonly string[];
     readonly cancelAfter?: number;
@@ -165,6 +166,12 @@ export function jobFor(role: string, options: Json = {}): Json {
 
 export function isOpen(job: Job | undefined): job is Job {
   return job?.finishedAt === null;
+}
+
+/** The undos of an ended job that have yet to begin, if none of its others is running. */
+export function heldUndosOf({ undos }: Job): number {
+  if (undos.some(({ state }) => state === "running")) return 0;
+  return undos.filter(({ state }) => state === "ready").length;
 }
 
 export function pathOf(job: Job | undefined): string {
