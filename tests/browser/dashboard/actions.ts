@@ -105,6 +105,10 @@ async function signals({ page, url, client }: Visit): Promise<void> {
   await page.getByText("3 of 3 completed, 0 failed.").waitFor();
   await page.getByRole("button", { name: /^Child reserve/ }).focus();
   await page.keyboard.press("ArrowUp");
+  // On a slow machine, such a row lies between the two.
+  while (await page.locator(".timeline > li:is(.wait, .gap) :focus").count() > 0) {
+    await page.keyboard.press("ArrowUp");
+  }
   await page.keyboard.press("Enter");
   await page.getByRole("button", { name: "Show the long result" }).click();
   await page.getByRole("region", { name: "Result of long" }).waitFor();
