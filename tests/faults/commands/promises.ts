@@ -202,7 +202,7 @@ export class Promises {
       const ahead = this.#places.get(other.id);
       return other !== job && place !== undefined && ahead?.key === place.key &&
         ahead.place <= place.place &&
-        (isOpen(other) || other.undos.some(({ state }) => state === "running"));
+        (other.undos.some(({ state }) => state === "running") || isOpen(other));
     });
     scene.check(isBehind, "undos", `those of ${job.id} don't begin`);
   }
