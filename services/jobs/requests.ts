@@ -185,3 +185,8 @@ export interface JobListQuery extends Within {
   /** The page that ends at the cursor, not the one that begins there. Needs a cursor. */
   readonly backwards?: boolean;
 }
+
+/** When the request's first batch began, ms. Its `asOfMs` is the millisecond after that one. */
+export function beganMsOf({ asOfMs }: BulkRequest, nowMs: number): number {
+  return asOfMs === undefined ? nowMs : asOfMs - 1;
+}

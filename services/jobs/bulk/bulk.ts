@@ -25,7 +25,7 @@ import { Passes } from "../removal/passes.ts";
 import { Removal, type RemovalDeps } from "../removal/removal.ts";
 import type { SideEffects } from "../removal/side_effects.ts";
 import { type KnownJob, selectedJob } from "../removal/surroundings.ts";
-import type { BulkRequest, Needless, Unmet } from "../requests.ts";
+import { beganMsOf, type BulkRequest, type Needless, type Unmet } from "../requests.ts";
 import { RetryWarnings } from "../retry_warnings.ts";
 import { isJobId } from "../submit/job_ids.ts";
 import {
@@ -178,7 +178,7 @@ class BulkCall {
     const removes = request.command === "cancel" || request.command === "purge";
     this.#removal = removes ? new Removal(deps, request, passes) : undefined;
     // `asOf` is the millisecond after that one.
-    this.#sinceMs = request.asOfMs === undefined ? deps.clock.wallMs() : request.asOfMs - 1;
+    this.#sinceMs = beganMsOf(request, deps.clock.wallMs());
     this.#refusals = new Refusals(request.fromStep !== undefined);
     this.#retryWarnings = new RetryWarnings(deps.system, request);
     this.#dryRun = request.dryRun

@@ -18,7 +18,7 @@ import { Consequences } from "../bulk/consequences.ts";
 import { unknownAfter } from "../bulk/refusals.ts";
 import { mapConcurrently } from "../concurrently.ts";
 import { purgeJob, type PurgeOutcome, refusalOfFlow } from "../purge.ts";
-import type { BulkRequest, RequestedBy, Unmet } from "../requests.ts";
+import { beganMsOf, type BulkRequest, type RequestedBy, type Unmet } from "../requests.ts";
 import { findBusyParents } from "./busy_trees.ts";
 import { eraseInFlow } from "./erasure.ts";
 import { Execution, wouldWindDown } from "./execution.ts";
@@ -101,7 +101,7 @@ export class Removal {
     private readonly passes = new Passes(undefined),
   ) {
     this.consequences = new Consequences(deps.system, request);
-    this.#beganMs = request.asOfMs === undefined ? deps.clock.wallMs() : request.asOfMs - 1;
+    this.#beganMs = beganMsOf(request, deps.clock.wallMs());
   }
 
   /**
