@@ -49,6 +49,7 @@ export function parseArguments(args: readonly string[], cores: number): SimArgum
       collect: { type: "boolean" },
       places: { type: "boolean" },
       probation: { type: "boolean" },
+      repairs: { type: "boolean" },
       repeats: { type: "boolean" },
       sick: { type: "boolean" },
       signals: { type: "boolean" },

@@ -11,6 +11,7 @@
  *     deno task sim --backlog …                                            more keys than a node holds: progress and cost
  *     deno task sim --collect …                                            items for lists, on single nodes and clusters
  *     deno task sim --signals …                                            signals for unique keys, whose jobs end at any moment
+ *     deno task sim --repairs …                                            an operator retries what has failed: no effect is repeated
  *     deno task sim --repeats …                                            repeated submissions, whose jobs end or are purged
  *     deno task sim --streams …                                            what steps emit, and what its readers end with
  *     deno task sim --places …                                             started work goes first, within its bound

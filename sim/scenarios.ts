@@ -7,6 +7,7 @@ import { partialPlanOf } from "./partial/plan.ts";
 import { collectPlanOf } from "./collect_plan.ts";
 import { placesPlanOf, textOfPlacesPlan } from "./places/plan.ts";
 import { probationPlanOf, textOfProbationPlan } from "./probation/plan.ts";
+import { repairPlanOf, textOfRepairPlan } from "./repairs/plan.ts";
 import { repeatPlanOf, textOfRepeatPlan } from "./repeats/plan.ts";
 import { sickPlanOf, textOfPlan } from "./sick/plan.ts";
 import { signalPlanOf, textOfSignalPlan } from "./signals/plan.ts";
@@ -42,6 +43,10 @@ export const SCENARIOS: Readonly<Record<ScenarioName, Scenario>> = {
   probation: {
     characterOf: (seed) => textOfProbationPlan(probationPlanOf(seed)),
     run: async (seed, lines) => (await import("./probation/run.ts")).runProbation(seed, lines),
+  },
+  repairs: {
+    characterOf: (seed) => textOfRepairPlan(repairPlanOf(seed)),
+    run: async (seed, lines) => (await import("./repairs/run.ts")).runRepairs(seed, lines),
   },
   repeats: {
     characterOf: (seed) => textOfRepeatPlan(repeatPlanOf(seed)),

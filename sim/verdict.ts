@@ -11,6 +11,7 @@ export const SCENARIO_NAMES = [
   "partial",
   "places",
   "probation",
+  "repairs",
   "repeats",
   "sick",
   "signals",

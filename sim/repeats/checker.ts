@@ -65,7 +65,7 @@ export class RepeatChecker {
   }
 }
 
-function idsOf(write: Write): ActorId[] {
+export function idsOf(write: Write): ActorId[] {
   if (write.kind === "append") return [];
   const actors = write.kind === "insert" ? [write.draft] : [write, ...write.carries?.inserts ?? []];
   return actors.map(({ id }) => id);

@@ -59,8 +59,8 @@ class World extends WholeWorld {
     super(plan, random, mutation);
   }
 
-  protected handlerOn(name: "local" | "remote") {
-    return defineJob({ name, run: () => {} });
+  protected handlersOn(name: "local" | "remote") {
+    return [defineJob({ name, run: () => {} })];
   }
 
   async live(): Promise<void> {

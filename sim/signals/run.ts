@@ -67,14 +67,14 @@ class World extends WholeWorld {
     super(plan, random, mutation);
   }
 
-  protected handlerOn(name: "local" | "remote", clock: Clock) {
-    return defineReceiver({
+  protected handlersOn(name: "local" | "remote", clock: Clock) {
+    return [defineReceiver({
       name,
       clock,
       deadlines: this.plan.deadlines,
       fails: (share) => !this.isHealed && this.#failures.chance(share),
       onSignal: (signal, reception) => this.observer.received(signal, reception),
-    });
+    })];
   }
 
   /** The ids of jobs are random, and a seed must repeat its trace. */

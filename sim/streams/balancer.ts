@@ -33,7 +33,19 @@ export class Balancer {
 
   /** Undefined: no answer has come, whether or not the request had its effect. */
   async post<Body>(path: string, body: string, patienceMs: number): Promise<Body | undefined> {
-    const init = { method: "POST", body, headers: { "content-type": "application/json" } };
+    const answer = await this.ask<Body>(path, body, patienceMs);
+    return answer !== undefined && answer.status < 300 ? answer.body : undefined;
+  }
+
+  /** Like `post`, but with refusals. Without a body, it is a GET. */
+  async ask<Body>(
+    path: string,
+    body: string | undefined,
+    patienceMs: number,
+  ): Promise<{ readonly status: number; readonly body: Body } | undefined> {
+    const init = body === undefined
+      ? {}
+      : { method: "POST", body, headers: { "content-type": "application/json" } };
     const connection = await this.open(path, init, patienceMs);
     if (connection === undefined) return undefined;
     const decoder = new TextDecoder();
@@ -42,9 +54,10 @@ export class Balancer {
       text += decoder.decode(piece, { stream: true });
     }
     connection.close();
-    if ([400, 422, 500].includes(connection.status)) throw new Error(`POST ${path}: ${text}`);
+    const { status } = connection;
+    if ([400, 422, 500].includes(status)) throw new Error(`${path}: ${text}`);
     try {
-      return connection.status < 300 ? JSON.parse(text) : undefined;
+      return { status, body: JSON.parse(text) };
     } catch {
       return undefined; // The connection broke in the middle.
     }

@@ -2,6 +2,7 @@
  * RemoteWorker: the library's attempts and outbox on virtual time, with plain loops in place of its connections and threads.
  * @module
  */
+import type { BegunReport } from "../../actors/job/attempt/step_starts.ts";
 import type { JobDefinition } from "../../handler/define.ts";
 import { delay } from "../../runtime/async.ts";
 import type { Clock } from "../../runtime/clock.ts";
@@ -26,7 +27,7 @@ export interface RemoteWorkerOptions {
   readonly time: VirtualTime;
   readonly wall: WallClock;
   readonly balancer: Balancer;
-  readonly handlerOn: (clock: Clock) => JobDefinition<never>;
+  readonly handlersOn: (clock: Clock) => JobDefinition<never>[];
 }
 
 export class RemoteWorker {
@@ -45,17 +46,26 @@ export class RemoteWorker {
   constructor(options: RemoteWorkerOptions) {
     this.#options = options;
     const clock = this.#clock = lifeClock(this.life, options);
-    const handler = options.handlerOn(clock);
+    const defined = options.handlersOn(clock);
     const logger = { warn() {}, error() {} };
-    const settings = settingsOf({ url: "http://localhost", handlers: [handler], logger });
-    const handlers = [{ name: handler.name }];
+    const settings = settingsOf({ url: "http://localhost", handlers: defined, logger });
+    const handlers = defined.map(({ name }) => ({ name }));
     this.#declaration = JSON.stringify({ id: options.id, leaseMs: LEASE_MS, handlers });
+    const begun = new Map<string, readonly BegunReport[]>();
     this.#attempts = new Attempts({
       settings,
       clock,
       events: new Events(settings),
       outbox: this.#outbox,
-      begun: { set() {}, sendBefore() {}, forget() {} },
+      begun: {
+        set: (token, steps) => void begun.set(token, steps),
+        sendBefore: (attempt) => {
+          const steps = begun.get(attempt.token);
+          begun.delete(attempt.token);
+          if (steps) this.#outbox.add(attempt, () => ({ kind: "begun", steps }), () => {});
+        },
+        forget: (token) => void begun.delete(token),
+      },
       onEnded: () => {},
       onForgotten: (token) => this.#held.delete(token),
     });

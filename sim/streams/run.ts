@@ -61,8 +61,8 @@ class World extends WholeWorld {
     return this.endings;
   }
 
-  protected handlerOn(where: "local" | "remote", clock: Clock) {
-    return this.#handlers.define(HANDLER_NAMES[where], clock);
+  protected handlersOn(where: "local" | "remote", clock: Clock) {
+    return [this.#handlers.define(HANDLER_NAMES[where], clock)];
   }
 
   async live(): Promise<void> {

@@ -38,7 +38,7 @@ export interface WholeNodeOptions {
   readonly store: Store;
   /** Null: it is alone. */
   readonly cluster: ClusterNodeOptions | null;
-  readonly handlerOn: (clock: Clock) => AnyJob;
+  readonly handlersOn: (clock: Clock) => readonly AnyJob[];
   readonly log: Log;
 }
 
@@ -90,7 +90,7 @@ export class WholeNode {
     });
     const executor = new TestExecutor({
       clock,
-      handlers: [options.handlerOn(clock)],
+      handlers: options.handlersOn(clock),
       middleware: [],
       defaults: config.handlers,
       readSubmission: node.submissions.read,

@@ -1,6 +1,6 @@
 /**
- * WholeWorld: whole nodes and remote workers behind a balancer, with the faults of a plan. The runs of streams and of
- * signals add their handlers, their clients and their rule.
+ * WholeWorld: whole nodes and remote workers behind a balancer, with the faults of a plan. Each kind of run adds its
+ * handlers, its clients and its rule.
  * @module
  */
 import type { JobDefinition } from "../../handler/define.ts";
@@ -109,8 +109,8 @@ export abstract class WholeWorld {
   /** Calls `begin`, and resolves when the run is judged. */
   abstract live(): Promise<void>;
 
-  /** The handler of the nodes, or that of the workers. `clock` is that of its process. */
-  protected abstract handlerOn(where: "local" | "remote", clock: Clock): JobDefinition<never>;
+  /** The handlers of the nodes, or those of the workers. `clock` is that of their process. */
+  protected abstract handlersOn(where: "local" | "remote", clock: Clock): JobDefinition<never>[];
 
   fail(checker: string, job: string | null, message: string): void {
     this.failure ??= { checker, job, message };
@@ -154,7 +154,7 @@ export abstract class WholeWorld {
         address: addressOf(node),
         random: this.random.fork(boot),
       },
-      handlerOn: (clock) => this.handlerOn("local", clock),
+      handlersOn: (clock) => this.handlersOn("local", clock),
       log: (level, message, fields) => {
         if (level !== "error" || /store/.test(message)) return;
         this.fail("no-errors", null, `${message} ${Deno.inspect(fields)}`);
@@ -168,7 +168,7 @@ export abstract class WholeWorld {
       time: this.time,
       wall: this.#wall,
       balancer: this.balancer,
-      handlerOn: (clock) => this.handlerOn("remote", clock),
+      handlersOn: (clock) => this.handlersOn("remote", clock),
     });
   }
 

@@ -66,7 +66,7 @@ async function cluster(names: readonly string[]) {
         address: addressOf(node),
         random: new Random(1).fork(node),
       },
-      handlerOn: () => local,
+      handlersOn: () => [local],
       log: () => {},
     })
   );

@@ -1,0 +1,32 @@
+/**
+ * Advice: what a person makes of the text of a refusal. They take the first way that it names.
+ * @module
+ */
+
+export type Advice =
+  /** A plain retry of another job, or of the refused one's parent. */
+  | { readonly kind: "job"; readonly id: string }
+  | { readonly kind: "parent" }
+  /** A retry of the same job with these options. `isTold`: the text says that keys will be new. */
+  | { readonly kind: "options"; readonly body: object; readonly isTold: boolean };
+
+/** Undefined: it names nothing to do now. */
+export function adviceOf(text: string): Advice | undefined {
+  const isTold = /new idempotency key/.test(text);
+  const withOptions = (body: object): Advice => ({ kind: "options", body, isTold });
+  const ways: [RegExp, (match: string) => Advice][] = [
+    [/[Rr]etry the job (?!with\b)([^\s,]+)/, (id) => ({ kind: "job", id })],
+    [/[Rr]etry (?:the|its) parent/, () => ({ kind: "parent" })],
+    [
+      /(?:fromStep:?|--from-step) "([^"]+)"/,
+      (fromStep) =>
+        withOptions({ fromStep, ...text.includes("onlyFailed") && { onlyFailed: true } }),
+    ],
+    [/(?<!completed; use )fromStart/, () => withOptions({ fromStart: true })],
+  ];
+  const found = ways.flatMap(([pattern, make]) => {
+    const match = pattern.exec(text);
+    return match === null ? [] : [{ at: match.index, advice: make(match[1]!) }];
+  });
+  return found.sort((one, other) => one.at - other.at)[0]?.advice;
+}

@@ -1,0 +1,69 @@
+/**
+ * Jobs: the stored jobs of a repair run, as the store has them after each commit.
+ * @module
+ */
+import { decodeJob, JOB_KIND } from "../../actors/job/codec.ts";
+import type { JobState } from "../../actors/job/state.ts";
+import type { Store } from "../../runtime/store/port.ts";
+import { wrapStore } from "../../runtime/store/wrapped_driver.ts";
+import { idsOf } from "../repeats/checker.ts";
+import { COMPENSATE, UNDO } from "./handlers.ts";
+import type { Receipt, Reports } from "./provider.ts";
+
+export interface SeenJob {
+  readonly id: string;
+  /** That of its work, which begins with that of its order. The ids of children are random. */
+  readonly name: string;
+  readonly state: JobState;
+}
+
+export class Jobs {
+  /** The store for the nodes. */
+  readonly store: Store;
+  commits = 0;
+  readonly #jobs = new Map<string, SeenJob>();
+
+  constructor(inner: Store, private readonly reports: Reports) {
+    this.store = {
+      ...wrapStore(inner, (_op, work) => work()),
+      apply: async (batch) => {
+        const outcomes = await inner.apply(batch);
+        this.commits += batch.length;
+        for (const stored of await inner.load(batch.flatMap(idsOf))) {
+          if (stored?.kind === JOB_KIND) this.#read(stored.id, decodeJob(stored));
+        }
+        return outcomes;
+      },
+    };
+  }
+
+  /** In the order of their creation. */
+  get all(): SeenJob[] {
+    return [...this.#jobs.values()];
+  }
+
+  get(id: string): SeenJob | undefined {
+    return this.#jobs.get(id);
+  }
+
+  /** With the names of jobs in place of their ids. */
+  named(text: string): string {
+    const byLength = this.all.sort((one, other) => other.id.length - one.id.length);
+    return byLength.reduce((named, { id, name }) => named.replaceAll(id, name), text);
+  }
+
+  #read(id: string, state: JobState): void {
+    const before = this.#jobs.get(id);
+    const name = before?.name ?? nameOf(id, state);
+    this.#jobs.set(id, { id, name, state });
+    if (before?.state.state === state.state) return;
+    const error = state.error && state.state !== "running" ? ` (${state.error.name})` : "";
+    this.reports.note(name, `job ${name} is ${before ? "" : "created, "}${state.state}${error}`);
+  }
+}
+
+function nameOf(id: string, { spec }: JobState): string {
+  const payload = JSON.parse(spec.payload);
+  if (spec.name === UNDO) return `${(payload as Receipt[])[0]?.effect ?? "nothing"}.undo`;
+  return spec.name === COMPENSATE ? id.replace("/", ".") : payload.name;
+}
