@@ -42,6 +42,7 @@ export interface ActorsOptions extends
     | "collects"
     | "cancelAfterOf"
     | "requiresKey"
+    | "mayMarkHandled"
   >,
   Pick<DispatcherOptions, "chance" | "slots" | "histories" | "traceDispatch" | "pauses"> {
   readonly claimant: Claimant;
@@ -150,6 +151,7 @@ export function hostActors(options: ActorsOptions): NodeActors {
     collects: options.collects,
     cancelAfterOf: options.cancelAfterOf,
     requiresKey: options.requiresKey,
+    mayMarkHandled: options.mayMarkHandled,
   };
   host.register({
     behaviour: jobBehaviour(terms),

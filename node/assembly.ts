@@ -156,6 +156,7 @@ export function assemble(options: AssemblyOptions): Assembly {
     },
     requiresKey: ({ name, queue }): boolean =>
       declarations.optionsOf(name, queue)?.requireKey === true,
+    mayMarkHandled: () => versions.allows("handledChildren"),
     keyRules: {
       inherits: (queue) => queues.inherits(queue),
       isOrdered: (queue) => queues.isOrdered(queue),

@@ -75,6 +75,7 @@ function basicServices(options: ServicesOptions): NodeServices {
       handlers,
       missing,
       declaredRetry: options.declarations.declaredRetry,
+      versions: options.versions,
       waitCauses: options.waitCauses,
       submitting: metrics && (() => metrics.jobs.submitting()),
       isForWorkers: options.isForWorkers,

@@ -3,14 +3,15 @@
  *
  * Invariants: alert.AE1. A job fails for good, misses a service level and makes up for either at most once in
  * each of its lives, and each is one event with an id of its own, however often its transition is looked at.
- * A hold is told like a failure, once, however often the job is tried meanwhile.
+ * A hold is told like a failure, once, however often the job is tried meanwhile. A called child's failure is told when its
+ * parent fails for it.
  * alert.AE2. Jobs in queues of the program's own raise nothing: an alert about an alert would never end. Only
  * relays do, with the labels of the job that they were to create.
  * alert.AE3. A deadline switches off no rule: one for failures also hears of a job that its `sla.cancelAfter` has cancelled.
  * @module
  */
 import { decoded, ifReadable } from "../../runtime/unreadable.ts";
-import { isCancelledByDeadline } from "../job/deadlines/cancel_time.ts";
+import { countsAsFailed, isCancelledByDeadline } from "../job/deadlines/cancel_time.ts";
 import type { JobEvent } from "../job/events.ts";
 import { hasHold } from "../job/failure/hold.ts";
 import type { JobState, ServiceLevel } from "../job/state.ts";
@@ -70,7 +71,10 @@ export function alertEventsOf(
     });
   };
   const why = after.purged ? "was deleted" : "was restarted";
-  if (after.purged && before.state === "failed") add("job.failed", "closed", `${spec.name} ${why}`);
+  if (after.purged && isOpenFailure(before)) add("job.failed", "closed", `${spec.name} ${why}`);
+  if (after.handled && !before.handled && countsAsFailed(before)) {
+    add("job.failed", "closed", `the parent of ${spec.name} has gone on without it`);
+  }
   for (const level of before.breached) {
     const kind = kindOf(level, before);
     if (after.breached.includes(level) || isMet(level, before) || kind === "schedule.missed") {
@@ -78,7 +82,7 @@ export function alertEventsOf(
     }
     add(kind, "closed", `${spec.name} ${why}`);
   }
-  if (after.state === "failed" && before.state !== "failed") {
+  if (!after.purged && isOpenFailure(after) && !isOpenFailure(before)) {
     add("job.failed", "firing", failureText(after));
   } else if (hasHold(after) && !hasHold(before)) {
     add("job.failed", "firing", `${spec.name} is held${errorText(after)}`);
@@ -104,7 +108,9 @@ export function alertEventsOf(
     const status = isCancelled ? "firing" : "closed";
     const message = isCancelled ? cancelText(after) : `${spec.name} ${why}`;
     add("sla.cancel", status, message);
-    add("job.failed", status, message, "sla.cancel"); // (alert.AE3)
+    if (!after.handled) add("job.failed", status, message, "sla.cancel"); // (alert.AE3)
+  } else if (isCancelled && before.handled && !after.handled) {
+    add("job.failed", "firing", cancelText(after), "sla.cancel");
   }
   const hasSucceeded = after.state === "completed" && before.state !== "completed";
   // A flow reports the success of its run itself.
@@ -114,6 +120,11 @@ export function alertEventsOf(
   const recovery = recoveryOf(before, after);
   if (recovery !== null) add("job.failed", "resolved", `${spec.name} ${recovery}`);
   return events;
+}
+
+/** (waits.HC1) */
+function isOpenFailure({ state, handled }: JobState): boolean {
+  return state === "failed" && !handled;
 }
 
 /** How a job that had failed or was held gets over that with this change; null: it doesn't. */

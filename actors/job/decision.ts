@@ -25,6 +25,7 @@ import { discardChunks } from "./stream/discarding.ts";
 import { passOnKey } from "./submitting/inherited_keys.ts";
 import type { JobTerms } from "./terms.ts";
 import { BY_PURGE, parkOrRelease } from "./upfront.ts";
+import { judgeChildren, markHandled } from "./waits/handled.ts";
 import { releaseChildren } from "./waits/held_parent.ts";
 import { decideSuccessor } from "./waits/key_signals.ts";
 import { BY_MAX_FAILURES, BY_PARENT, withRecheck } from "./waits/outbox.ts";
@@ -52,6 +53,9 @@ const STAGES: readonly Stage[] = [
   // This comes before `tellRelatives`, which has the successor created.
   decideSuccessor,
   tellRelatives,
+  markHandled,
+  // This follows `tellRelatives`, which opens failed calls again, and `markHandled`.
+  judgeChildren,
   keepPace,
   // This replaces the journals to be dropped, so it comes before `discardChunks`, which adds to them.
   dropEarlierRun,

@@ -166,6 +166,8 @@ type JobOrder =
     /** Children that haven't ended, and whether each is being retried. */
     readonly retries?: readonly (readonly [child: ActorId, isRetrying: boolean])[];
   }
+  /** Its parent has failed for it, or has gone on without it (waits/handled.ts). */
+  | { readonly kind: "judged"; readonly handled: boolean }
   /** The order of its fan-out, which has `maxFailures`. */
   | { readonly kind: "pace"; readonly pace: Pace }
   /** It is in a deadlock, and is to run without the place that it waits with (order/deadlock_driver.ts). */

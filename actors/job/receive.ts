@@ -34,6 +34,7 @@ import { withTombstone } from "./tombstone.ts";
 import { joinFlow, mustPark, parkInsteadOfStart, release } from "./upfront.ts";
 import { childrenEnded, fill } from "./waits/children.ts";
 import { storeCursor } from "./waits/cursors.ts";
+import { takeVerdict } from "./waits/handled.ts";
 import { holdChildren } from "./waits/held_parent.ts";
 import { passedOn, receiveKeySignals } from "./waits/key_signals.ts";
 import { putOffAgain, takePace } from "./waits/pace.ts";
@@ -100,6 +101,8 @@ export function receive(
       return holdChildren(job, message, context);
     case "children-stopped":
       return childrenStopped(job, message);
+    case "judged":
+      return takeVerdict(job, message, terms);
     case "pace":
       return takePace(job, message.pace, context);
     case "fill":

@@ -156,6 +156,8 @@ export interface JobSpec {
   readonly expiry?: Expiry;
   /** The job whose attempt submitted it; absent: none. */
   readonly submittedBy?: ActorId;
+  /** That job has called it, and gets its error. Children that 0.10.0 or earlier has created lack this. */
+  readonly isAttached?: true;
   /** The namespaces of the submitting API key: jobs that it submits can't go elsewhere; absent: no restriction. */
   readonly namespaces?: readonly string[];
   /** The limits of that key; absent: none. */
@@ -255,6 +257,7 @@ export type JobTemplate =
     | "flowId"
     | "parents"
     | "submittedBy"
+    | "isAttached"
   >
   & {
     /** For a schedule from the API: the options that its request has named. The others follow its handler. */

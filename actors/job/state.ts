@@ -187,6 +187,8 @@ export interface JobState {
   readonly purged?: true;
   /** It is failed, and a user has taken it out of the inbox. Stored in its labels only. */
   readonly dismissed?: true;
+  /** It has failed, and its parent has not failed for it (waits/handled.ts). */
+  readonly handled?: true;
   /** Ids of the jobs that it submitted with its success, or when it last continued; absent: none. */
   readonly submitted?: readonly string[];
   /** For each of those that has some, until the first rerun. */

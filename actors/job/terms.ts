@@ -12,9 +12,11 @@ import type { TieBreaker } from "./tie_breaker.ts";
 import type { StartMessage } from "./messages.ts";
 import type { StartTerms } from "./start.ts";
 import type { KeyRules } from "./submitting/inherited_keys.ts";
+import type { HandledTerms } from "./waits/handled.ts";
 import type { IsForWorkers } from "./worker_lanes.ts";
 
-export interface JobTerms extends StartTerms, EndTerms, RequiredKeyTerms, ReservationTerms {
+export interface JobTerms
+  extends StartTerms, EndTerms, RequiredKeyTerms, ReservationTerms, HandledTerms {
   /** The message for a job that is being woken, which says who runs it; undefined: this node does. */
   readonly startOf: (id: ActorId) => StartMessage | undefined;
   readonly isForWorkers: IsForWorkers;

@@ -36,6 +36,7 @@ export function countsText(counts: ActionCounts, { stepBefore }: JobFilter = {})
     spared && `${spared} left alone: submitted or ended since the command began`,
     alreadyRerun &&
     `${alreadyRerun} left alone: already rerun from that step${repeat}`,
+    counts.handled && `${counts.handled} left alone: their parents have handled their errors`,
     withoutStep && `${withoutStep} left alone: they have not run that step`,
     counts.withoutFailedItems &&
     `${counts.withoutFailedItems} left alone: no item of that fan-out has failed`,

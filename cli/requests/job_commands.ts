@@ -244,6 +244,7 @@ function jobCard(job: Answer): string {
   const fields = {
     ...rest,
     valuesHidden: null,
+    handled: (job["handled"] as Answer | undefined)?.["detail"],
     retry: job["retry"] && { ...job["retry"] as Answer, valuesHidden: undefined },
     collected: listText(job["collected"]),
     signals: null,
@@ -270,9 +271,15 @@ function jobTable({ jobs, cursor }: Answer): string {
   const anyWaits = waits.some((terms) => terms !== "");
   const lists = (jobs as Answer[]).map(({ collected }) => listText(collected) ?? "");
   const anyLists = lists.some((text) => text !== "");
-  const rows = (jobs as Answer[]).map(({ id, state, name, queue, runAt, heldSince }, at) =>
+  const rows = (jobs as Answer[]).map(({ id, state, name, queue, runAt, heldSince, handled }, at) =>
     [
-      ...[id, heldSince ? `${state} (held)` : state, name, queue, runAt],
+      ...[
+        id,
+        heldSince ? `${state} (held)` : handled ? `${state} (handled)` : state,
+        name,
+        queue,
+        runAt,
+      ],
       ...anyWaits ? [waits[at]] : [],
       ...anyLists ? [lists[at]] : [],
     ].map(String)
@@ -298,15 +305,17 @@ function listed(values: Values, show: (answer: Answer) => string): Request {
 }
 
 function failureTable({ jobs, cursor }: Answer): string {
-  const rows = (jobs as Answer[]).map(({ id, name, finishedAt, heldSince, attempts, error }) => {
-    const triedAt = (attempts as Answer[] | undefined)?.at(-1)?.["finishedAt"] ?? "-";
-    return [
-      id,
-      name,
-      finishedAt ?? (heldSince ? `held since ${heldSince}` : triedAt),
-      errorLine(error) || "-",
-    ].map(String);
-  });
+  const rows = (jobs as Answer[]).map(
+    ({ id, name, finishedAt, heldSince, attempts, error, handled }) => {
+      const triedAt = (attempts as Answer[] | undefined)?.at(-1)?.["finishedAt"] ?? "-";
+      return [
+        id,
+        name,
+        finishedAt ?? (heldSince ? `held since ${heldSince}` : triedAt),
+        (handled ? "(handled by its parent) " : "") + (errorLine(error) || "-"),
+      ].map(String);
+    },
+  );
   return pageText(table(rows, ["ID", "NAME", "FAILED AT", "ERROR"]), cursor);
 }
 

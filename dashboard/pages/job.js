@@ -205,6 +205,13 @@ function notes(job) {
     openListNote(job),
     signalsNote(job),
     job.heldSince && heldNote(),
+    job.handled && el(
+      "p",
+      { class: "note" },
+      el("b", {}, "Handled: "),
+      `${job.handled.detail}. `,
+      link(`/jobs/${part(job.handled.by)}`, "Open the parent"),
+    ),
     undoNotes(job),
     waitNotes(job),
   ];

@@ -13,6 +13,7 @@ const ROWS_MAX = 10;
 const IDS_MAX = 20;
 const NEEDLESS = /** @type {const} */ ([
   ["alreadyRerun", "already rerun from that step"],
+  ["handled", "have errors that their parents have handled"],
   ["outsidePeriod", "ran that step at another time"],
   ["withoutFailedItems", "have no failed item in that fan-out"],
   ["withoutStep", "have not run that step"],

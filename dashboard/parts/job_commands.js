@@ -66,6 +66,9 @@ export function jobCommands(job, load) {
   /** @param {api.OpenWait["kind"]} kind */
   const awaits = (kind) => job.waitingFor.some((wait) => wait.kind === kind);
   const signal = () => sendSignal(job, load);
+  const duplicate = editorLink(`/new/job?from=${part(job.id)}`, "Duplicate");
+  const remove = on(FINISHED, "Delete…", () => purge(job, load), "danger");
+  if (job.handled) return [duplicate, remove];
   if (job.heldSince) {
     const jobs = {
       filters: [{ ids: [job.id] }],
@@ -114,9 +117,9 @@ export function jobCommands(job, load) {
     edit(["completed"], "Run again…", () => editAndRunAgain(job.id).then(load)),
     edit(WAITING, "Change…", () => change(job, load), ""),
     on(awaits("signal") ? [] : [...WAITING, "running"], "Send a signal…", signal, ""),
-    editorLink(`/new/job?from=${part(job.id)}`, "Duplicate"),
+    duplicate,
     on([...WAITING, "running"], "Cancel…", () => cancel(job, load), "danger"),
-    on(FINISHED, "Delete…", () => purge(job, load), "danger"),
+    remove,
   ];
 }
 

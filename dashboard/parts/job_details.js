@@ -18,7 +18,7 @@ const PLACED = [
   ...["createdAt", "runAt", "expiresAt", "startedAt", "finishedAt", "attempt", "maxAttempts"],
   ...["attempts", "sla", "retry", "timeout", "retention", "queue", "tags", "version", "traceId"],
   ...["scheduleId", "flowId", "submittedBy", "submitted", "warnings", "failure", "concurrencyKey"],
-  ...["waitingFor", "undos", "run", "heldSince", "worker", "retryingGroup", "status"],
+  ...["waitingFor", "undos", "run", "heldSince", "worker", "retryingGroup", "status", "handled"],
   ...[
     "firstStartedAt",
     "firstRunStartedAt",

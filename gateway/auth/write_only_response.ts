@@ -21,7 +21,7 @@ const VISIBLE_FIELDS: ReadonlySet<string> = new Set([
   ...["id", "state", "jobId", "jobIds", "next", "cursor"],
   ...["accepted", "rejected", "jobs", "errors", "omitted", "incomplete", "outcomes", "early"],
   ...["matched", "done", "refused", "refusals", "spared", "preview", "asOf"],
-  ...["alreadyRerun", "withoutStep", "outsidePeriod", "withoutFailedItems"],
+  ...["alreadyRerun", "withoutStep", "outsidePeriod", "withoutFailedItems", "handled"],
   ...["flowJobs", "descendants", "warnings"],
 ]);
 

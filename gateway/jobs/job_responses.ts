@@ -175,6 +175,10 @@ export const actionResponseSchema = z.strictObject({
     description:
       "With `onlyFailed`: further jobs, left alone because no item of that fan-out has failed.",
   }),
+  handled: z.int().optional().meta({
+    description:
+      "Of a retry: further jobs, left alone because their parents have handled their errors.",
+  }),
   flowJobs: z.int().optional().meta({
     description:
       "Of a retry: how many of its jobs have a flow that goes on only with `resumeFlow`.",

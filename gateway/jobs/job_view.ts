@@ -179,6 +179,10 @@ export const jobResponseSchema = z.strictObject({
   failure: z.string().nullable().meta({
     description: "The failure group of a failed or held job.",
   }),
+  handled: z.strictObject({ by: z.string(), detail: z.string() }).optional().meta({
+    description: "Only of a failed child whose parent, `by`, has not failed for it. " +
+      "The inbox, alerts and bulk retries leave it out.",
+  }),
   retryingGroup: z.string().nullable().meta({
     description: "The failure group of a job that waits for a retry, its own or a step's.",
   }),
@@ -392,6 +396,12 @@ export function jobText(record: JobRecord, nowMs: number): string {
     JSON.stringify(remainder(record)).slice(1);
 }
 
+function handledView(by: string) {
+  const detail = `its parent ${by} deals with its error, so the inbox, alerts and bulk retries ` +
+    "leave it out. That changes only if the error fails the whole workflow";
+  return { by, detail };
+}
+
 /** Everything but the texts that are spliced; the fingerprint and attempt tokens stay inside. */
 function remainder(record: JobRecord) {
   const { job } = record;
@@ -402,6 +412,7 @@ function remainder(record: JobRecord) {
   return {
     error: job.error,
     failure: isRetrying ? null : group,
+    handled: job.handled && handledView(spec.submittedBy!),
     retryingGroup: isRetrying ? group : null,
     heldSince: isoOrNull(heldSinceMs(job)),
     progress: job.progress,

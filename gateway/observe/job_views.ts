@@ -53,6 +53,7 @@ const JOB: Fields = {
   ...plain("createdAt expiresAt firstStartedAt startedAt finishedAt heldSince hasWaited"),
   ...plain("firstRunStartedAt runAt keepPlace keyInherited attempt latestAttempt maxAttempts"),
   ...plain("scheduleId flowId submittedBy submitted submitter changedBy cancelledBy"),
+  handled: plain("by detail"),
   result: RESULT,
   status: VALUE_IF_SET,
   checkpoint: VALUE_IF_SET,

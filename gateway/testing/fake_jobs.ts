@@ -44,6 +44,7 @@ import { countMatches, type MatchQuery } from "../../services/jobs/find/matches.
 import { FakeSystem } from "./fake_system.ts";
 import type { StreamWish } from "../../services/streams/events.ts";
 import { FakeFeed } from "./fake_feed.ts";
+import { OPEN_GATE } from "../../services/versions/version_gate.ts";
 
 type Command = "cancel" | "revoke" | "retry" | "run-now" | BulkRequest["command"];
 
@@ -169,7 +170,7 @@ export class FakeJobService implements JobService {
   }
 
   failures(query: FailureQuery): ReturnType<JobService["failures"]> {
-    return new Failures(this.#asStored(), this.clock).list(query);
+    return new Failures(this.#asStored(), this.clock, OPEN_GATE).list(query);
   }
 
   #asStored(): FakeSystem {

@@ -58,6 +58,9 @@ type Job struct {
 	Collected   *Collected        `json:"collected"` // nil unless its payload was collected from items
 	Stream      *StreamSize       `json:"stream"`    // nil unless a step has emitted
 
+	// Handled is set on a failed child whose parent has not failed for it.
+	Handled *Handled `json:"handled"`
+
 	// RetryingGroup is the failure group of a job that waits for a retry, its own or a step's. Error says why.
 	RetryingGroup string `json:"retryingGroup"`
 
@@ -374,4 +377,10 @@ func (h *JobHandle[R]) call(ctx context.Context, req request) (*Job, response, e
 		return nil, res, err
 	}
 	return &job, res, nil
+}
+
+// Handled says why the inbox, alerts and bulk retries leave a failed child out.
+type Handled struct {
+	By     string `json:"by"` // the id of its parent
+	Detail string `json:"detail"`
 }

@@ -93,14 +93,17 @@ import { unlessHeld } from "./submit/held_queue.ts";
 import { keyWithin } from "./submit/unique_ids.ts";
 import { rerunJob, RERUNS_IN_FLIGHT_MAX } from "./rerun/rerun.ts";
 import { RetryWarnings } from "./retry_warnings.ts";
+import { refusalOfChild } from "./standing.ts";
 import { refusalOfUndoneChild } from "./undone_child.ts";
 import { prepareAmendment } from "./amendment.ts";
 import { retakeUniqueKey } from "./unique_retry.ts";
+import type { VersionGate } from "../versions/version_gate.ts";
 
 /** What the service needs of the node. */
 export interface JobServiceDeps extends SubmissionDeps {
   readonly system: ActorSystem;
   readonly clock: Clock;
+  readonly versions: VersionGate;
   /** The handlers that are loaded now. */
   readonly handlers: () => readonly HandlerInfo[];
   /** The retry rules that the handler of this name declares, on any node or worker. */
@@ -134,7 +137,7 @@ class Jobs implements JobService {
     this.#deps = deps;
     this.#system = deps.system;
     this.#reader = new JobReader(deps.system);
-    this.#failures = new Failures(deps.system, deps.clock);
+    this.#failures = new Failures(deps.system, deps.clock, deps.versions);
     const { clock, system, feed, onStreamRefresh: onRefresh } = deps;
     this.#streams = new Streams({ clock, system, feed, jobs: this.#reader, onRefresh });
   }
@@ -277,7 +280,8 @@ class Jobs implements JobService {
   ): Promise<CommandOutcome> {
     const { resumesFlow: _, ...terms } = options;
     const asked = askedBy(terms);
-    const refusal = await refusalOfUndoneChild(this.#system, id, asked);
+    const refusal = await refusalOfChild(this.#system, id, terms) ??
+      await refusalOfUndoneChild(this.#system, id, asked);
     if (refusal !== undefined) return refusal;
     const { fromStep, atMs } = terms;
     const renewed = await readNewParents(this.#system, id, options);

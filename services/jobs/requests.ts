@@ -68,8 +68,14 @@ export type Unmet =
   }
   | Unanswered;
 
-/** Why a job needs no rerun from a step: it has had it, has not run that step, ran it at another time, or has no failed items. */
-export type Needless = "alreadyRerun" | "withoutStep" | "outsidePeriod" | "withoutFailedItems";
+/** Why a job needs no rerun from a step: it has had it, has not run that step, ran it at another time, or has no failed items.
+ * A child needs no retry of any kind if its error is handled. */
+export type Needless =
+  | "alreadyRerun"
+  | "withoutStep"
+  | "outsidePeriod"
+  | "withoutFailedItems"
+  | "handled";
 
 /** The step from which a job is to run again. */
 export interface RerunWish {

@@ -14,6 +14,7 @@ import { readParentResults } from "./in_flow/parent_results.ts";
 import { followerWarnings, stalePlanWarnings } from "./in_flow/stale_plan.ts";
 import type { RetryOptions } from "./requests.ts";
 import { type FanOutWithFailures, readFanOutsWithFailures } from "./rerun/failed_items.ts";
+import { Standings, warningsOfStanding } from "./standing.ts";
 import { storedKey } from "./submit/shared_key.ts";
 import { uniqueHashOf } from "./submit/unique_ids.ts";
 
@@ -26,11 +27,14 @@ const SOON_DELETED =
 /** For the jobs of one request. */
 export class RetryWarnings {
   readonly #ofParents = new Map<string, readonly FanOutWithFailures[]>();
+  readonly #standings: Standings;
 
   constructor(
     private readonly system: Pick<ActorSystem, "read" | "readAll" | "journal">,
     private readonly terms: RetryOptions,
-  ) {}
+  ) {
+    this.#standings = new Standings(system);
+  }
 
   /** `job` is as it was before the retry. With `followsParent`, it gets its parents' new results. Rejects with `Fault`. */
   async of(id: ActorId, job: JobState, { followsParent = false } = {}): Promise<string[]> {
@@ -40,6 +44,7 @@ export class RetryWarnings {
     return [
       ...await this.#asParent(id, job),
       ...await this.#asItem(id, job),
+      ...warningsOfStanding(await this.#standings.of(id, job)),
       ...await this.#asReceiver(id, job),
       ...warnings,
       ...await stalePlanWarnings(this.system, { id, job, followsParent }, this.terms),

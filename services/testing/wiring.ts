@@ -10,6 +10,7 @@ import type { ScheduleServiceDeps } from "../schedules/schedule_service.ts";
 import type { Sealing } from "../secrets/encryption.ts";
 import { type NamespaceSlots, QueueSettingsCache } from "../jobs/queue_settings_cache.ts";
 import type { QueueSettings } from "../jobs/service.ts";
+import { OPEN_GATE } from "../versions/version_gate.ts";
 
 /** No job is for remote workers, and no id is used twice. */
 export const PLAIN_SUBMISSIONS = {
@@ -22,6 +23,7 @@ export const PLAIN_JOBS = {
   ...PLAIN_SUBMISSIONS,
   declaredRetry: () => undefined,
   missing: () => () => null,
+  versions: OPEN_GATE,
   waitCauses: { here: () => ({ kind: "slot" }), elsewhere: () => Promise.resolve(new Map()) },
 } satisfies Partial<JobServiceDeps>;
 

@@ -26,6 +26,7 @@ export interface Feature {
 
 export const FEATURES = {
   submitOrder: { title: "the order of submissions in the step reports of workers" },
+  handledChildren: { title: "failed children that are left out of the inbox and of alerts" },
   // The previous release reads the following, but never finishes them. So they need no gate.
   keptSignals: {
     title: "signals that an ended job keeps for the next job of its key",

@@ -197,6 +197,7 @@ export class SimProcess {
       collects: () => false,
       cancelAfterOf: () => undefined,
       requiresKey: () => false,
+      mayMarkHandled: () => true,
       keyRules: {
         inherits: () => false,
         isOrdered,

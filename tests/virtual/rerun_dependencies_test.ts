@@ -128,7 +128,9 @@ Deno.test("after an undo and a rerun, only the children that stay can be retried
   await rerun(job, "book");
   await job.result();
   const retry = async (name: string) =>
-    await client.job((await client.jobs({ name, state: "failed" })).jobs[0]!.id).retry();
+    await client.job((await client.jobs({ name, state: "failed" })).jobs[0]!.id).retry({
+      fromStart: true,
+    });
   await assert.rejects(retry("pay"), /has undone steps that it may be built on/);
   await retry("mail");
   await retry("note");

@@ -11,7 +11,7 @@ export function setDismissed(job: JobState, dismissed: boolean): JobStep {
   if (job.state !== "failed") {
     return refused(job, `only a failed job can be dismissed or restored; this one is ${job.state}`);
   }
-  if (dismissed === (job.dismissed ?? false)) return unchanged(job);
+  if (job.handled || dismissed === (job.dismissed ?? false)) return unchanged(job);
   return { state: dismissed ? { ...job, dismissed } : undismissed(job), reply: DONE, effects: [] };
 }
 

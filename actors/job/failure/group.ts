@@ -29,11 +29,11 @@ const TELLING =
 const VALUE = /"[^"]*"|(?<!\w)'[^']*'|\{.*|[\w.:+-]*[\d@/][\w.:+@/?&=%~-]*/;
 const TELLING_OR_VALUE = new RegExp(`(${TELLING.source})|${VALUE.source}`, "gi");
 
-/** The id of the job's group; null unless it is failed, held, or waits for a retry, its own or a step's. */
+/** The id of the job's group; null unless it is failed and not handled, held, or waits for a retry, its own or a step's. */
 export function failureOf(job: JobState): string | null {
   if (isHeld(job)) return groupId(job, changeOf(job)) + HELD;
   if (awaitsRetry(job)) return groupId(job, essenceOf(job.error?.cause)) + RETRYING;
-  if (job.state !== "failed") return null;
+  if (job.state !== "failed" || job.handled) return null;
   return groupId(job, essenceOf(job.error?.cause)) + (job.dismissed ? DISMISSED : "");
 }
 
@@ -60,6 +60,11 @@ function groupId({ spec, error }: JobState, reason: unknown): string {
 export function failedAtMs(job: JobState): number {
   return job.finishedAtMs ?? heldSinceMs(job) ?? job.attempts.at(-1)?.finishedAtMs ??
     job.createdAtMs;
+}
+
+/** The handled jobs of a queue are counted like a group, which nobody is shown. */
+export function handledGroupOf(queue: string): string {
+  return `${queue}~handled`;
 }
 
 /** Tells whether a group is one of held jobs. */

@@ -16,7 +16,13 @@ import {
 } from "../../../runtime/snapshot.ts";
 import { hasList, isOpen } from "../collect/list.ts";
 import { isCancelledByDeadline } from "../deadlines/cancel_time.ts";
-import { failedAtMs, failureOf, isHeldGroup, isRetryingGroup } from "../failure/group.ts";
+import {
+  failedAtMs,
+  failureOf,
+  handledGroupOf,
+  isHeldGroup,
+  isRetryingGroup,
+} from "../failure/group.ts";
 import { keptPlaceOf, LABEL_KEPT_PLACE } from "../kept_place.ts";
 import { controlKindOfQueue, isCommandName, isRemoteControl } from "../../queue/own_traffic.ts";
 import type { JobSpec, NamedTexts } from "../spec.ts";
@@ -71,7 +77,7 @@ export const label = {
   supervisor: (boot: string) => `${SUPERVISOR_LABELS}${boot}` as const,
   /** Followed by the time at which a job in a kept place became due, so that the labels of a queue sort by it. */
   keptDue: (queue: string) => `#kept=${queue} ` as const,
-  /** Counts the jobs that have {@link LABEL_PAST_DEADLINE}. */
+  /** Counts the jobs that have {@link LABEL_PAST_DEADLINE}, unless they are handled. */
   pastDeadline: (queue: string) => `#past-deadline=${queue}` as const,
   failure: (id: string) => `${groupLabelsOf(id)}${id}` as const,
   /** Followed by the second in which the job failed, so that the labels of a group sort by time. */
@@ -414,7 +420,9 @@ function furtherLabelsOf(job: JobState, room: number): readonly string[] {
     labels.push(LABEL_KEPT_PLACE, label.keptDue(spec.queue) + String(tick).padStart(13, "0"));
   }
   if (isAwaiting(job)) labels.push(...waitLabelsOf(job));
-  if (isCancelledByDeadline(job)) labels.push(LABEL_PAST_DEADLINE, label.pastDeadline(spec.queue));
+  if (isCancelledByDeadline(job)) labels.push(LABEL_PAST_DEADLINE);
+  if (isCancelledByDeadline(job) && !job.handled) labels.push(label.pastDeadline(spec.queue));
+  if (job.handled && job.state === "failed") labels.push(label.failure(handledGroupOf(spec.queue)));
   const failure = failureOf(job);
   if (failure !== null) {
     const second = String(Math.floor(failedAtMs(job) / 1_000)).padStart(10, "0");

@@ -40,6 +40,7 @@ export const PLAIN_TERMS: JobTerms = {
   collects: () => false,
   cancelAfterOf: () => undefined,
   requiresKey: () => false,
+  mayMarkHandled: () => true,
   lastPassed: () => undefined,
   failsOnMismatch: false,
   beginTrace: undefined,

@@ -74,7 +74,8 @@ export function beginChildren(
   const { nowMs, job } = change;
   const spec = specOfChild(child, { parent: { id: parentId, spec: job.spec }, nowMs });
   if (wait.kind === "call") {
-    change.inserts.push(...draftsOfJob(spec, { id: child.id, nowMs }));
+    const own = wait.detached ? spec : { ...spec, isAttached: true } as const;
+    change.inserts.push(...draftsOfJob(own, { id: child.id, nowMs }));
     return {
       child: child.id,
       detached: wait.detached || undefined,

@@ -6,6 +6,7 @@ import { JOURNAL_LINES_MAX } from "../../../runtime/limits.ts";
 import type { ErrorReport } from "../attempt/error.ts";
 import { keyOf } from "../attempt/keys.ts";
 import { waitId } from "../attempt/waits.ts";
+import type { JobState } from "../state.ts";
 import type { JobWaits, OpenWait } from "./state.ts";
 
 /** The job has gone on to the waits `added`. */
@@ -30,6 +31,20 @@ export function callsToReplace(
   return [...failedCalls, ...keyedFailedCalls.filter(({ child }) => child === childIdIn(error))];
 }
 
+/** The calls for which the job has failed: the one whose error it has, and those that failed alongside. Its retry runs them again. */
+export function causesOf({ waits, error, finishedAtMs }: JobState): readonly OpenWait[] {
+  return waits === undefined || finishedAtMs === null ? [] : findCauses(waits, error).failedCalls;
+}
+
+function findCauses(waits: JobWaits, error: ErrorReport | null) {
+  const childId = childIdIn(error);
+  const isCause = ({ child }: OpenWait) => child === childId;
+  const list = (["failedCalls", "earlierFailedCalls"] as const)
+    .find((name) => waits[name]?.some(isCause));
+  const { keyedFailedCalls: keyed = [] } = waits;
+  return { list, failedCalls: list === undefined ? keyed.filter(isCause) : waits[list]! };
+}
+
 /** Opens the failed calls again if one of them has failed the job. Their first outcomes stay, so they count once more. */
 export function withFailedCalls(
   waits: JobWaits,
@@ -37,10 +52,7 @@ export function withFailedCalls(
   nowMs: number,
 ): JobWaits {
   const { open, keyedFailedCalls: keyed = [] } = waits;
-  const isCause = ({ child }: OpenWait) => child === childIdIn(error);
-  const list = (["failedCalls", "earlierFailedCalls"] as const)
-    .find((name) => waits[name]?.some(isCause));
-  const failedCalls = list === undefined ? keyed.filter(isCause) : waits[list]!;
+  const { list, failedCalls } = findCauses(waits, error);
   if (failedCalls.length === 0) return waits;
   const begun = waits.begun + failedCalls.length;
   if (begun > JOURNAL_LINES_MAX) return waits;

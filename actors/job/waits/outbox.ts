@@ -41,6 +41,12 @@ export interface ChildRetry {
   readonly keepsFailed?: true | undefined;
 }
 
+/** What a parent has made of the error of a child (handled.ts). */
+export interface Verdict {
+  readonly child: ActorId;
+  readonly handled: boolean;
+}
+
 /** The content of an entry. */
 export interface ChildNews {
   readonly ended?: {
@@ -66,6 +72,7 @@ export interface ChildNews {
   /** What that parent's log is to say. */
   readonly stopLine?: string | undefined;
   readonly retry?: ChildRetry & { readonly children: readonly ActorId[] } | undefined;
+  readonly judged?: { readonly parent: ActorId; readonly verdicts: readonly Verdict[] } | undefined;
   /** To cancel or retry one of these children, a large job may have to be read. */
   readonly readsLarge?: true | undefined;
   /** Jobs of an ordinary flow whose parents there may have run again (job.O1). */
@@ -89,12 +96,19 @@ export const CHILD_OUTBOX: Outbox = {
 /** Ids of entries contain this; jobs' ids must not. */
 export const CHILD_NEWS_MARK = "@child-news-";
 
-/** An entry that is named after the job `from`, and the change that makes it. */
+/** An entry that is named after the job `from`, and the change that makes it. A `topic` tells it from another of that change. */
 export function draftOfChildNews(
-  { from, nowMs, version = 0 }: { from: ActorId; nowMs: number; version?: number },
+  { from, nowMs, version = 0, topic = "" }: {
+    from: ActorId;
+    nowMs: number;
+    version?: number;
+    topic?: string;
+  },
   content: ChildNews,
 ): Omit<Draft, "shard"> {
-  const id = actorId(`${from}${CHILD_NEWS_MARK}${nowMs.toString(36)}-${version.toString(36)}`);
+  const id = actorId(
+    `${from}${CHILD_NEWS_MARK}${topic}${nowMs.toString(36)}-${version.toString(36)}`,
+  );
   return draftOfEntry(CHILD_OUTBOX, { id, content, nowMs });
 }
 

@@ -37,6 +37,7 @@ import {
   skippedEndOf,
 } from "./outbox.ts";
 import { isRetrying, pacesOf } from "./pace.ts";
+import { verdictOn } from "./handled.ts";
 import { isHeldParent } from "./held_parent.ts";
 import { readItems, readRepairedItems } from "./repair_driver.ts";
 import { type ChildEnd, fanOutJournalsOf, isUndoing, type Vacancy } from "./state.ts";
@@ -59,6 +60,7 @@ type Item =
   | { readonly kind: "revoke"; readonly stopLine: string | undefined }
   | { readonly kind: "item"; readonly child: ActorId }
   | { readonly kind: "pass-on" | "late" }
+  | { readonly kind: "judged"; readonly parent: ActorId; readonly handled: boolean }
   | { readonly kind: "retry" } & ChildRetry
   | { readonly kind: "drop"; readonly streams: readonly string[] };
 
@@ -103,6 +105,7 @@ export class ChildNewsDriver {
       if (item.kind === "cancel") await this.#send(id, CANCEL);
       else if (item.kind === "revoke") await this.#revokeChildren(id, item.stopLine);
       else if (item.kind === "retry") await this.#retry(id, item);
+      else if (item.kind === "judged") await this.#judge(id, item);
       else if (item.kind === "pass-on") await this.#options.passOnSignals(id);
       else if (item.kind === "late") await this.#options.settleLateJob(id);
       else if (item.kind === "over") this.#options.tellKey(item.key, id);
@@ -124,6 +127,17 @@ export class ChildNewsDriver {
     if (children.length > 0) await this.#tellRetries(id, new Set(children));
     if (ends.length > 0 || mustFill) {
       await this.#tellParent(id, ends, { mustFill, endedAtMs, windingDown, places });
+    }
+  }
+
+  /** Entries are told in any order, so the parent is read now, and again afterwards. The entry counts if it is gone. */
+  async #judge(id: ActorId, entry: Extract<Item, { kind: "judged" }>): Promise<void> {
+    for (let told: boolean | undefined;;) {
+      const parent = await this.#read(entry.parent);
+      const handled = parent === undefined ? told ?? entry.handled : verdictOn(id, parent);
+      if (handled === undefined || handled === told) return;
+      await this.#send(id, { kind: "judged", handled });
+      told = handled;
     }
   }
 
@@ -420,6 +434,9 @@ function itemsOf(
   if (retry) {
     const { children, ...terms } = retry;
     for (const to of children) items.push({ to, item: { kind: "retry", ...terms }, ...size });
+  }
+  for (const { child: to, handled } of news.judged?.verdicts ?? []) {
+    items.push({ to, item: { kind: "judged", parent: news.judged!.parent, handled }, ...size });
   }
   // A check reads results of any size.
   for (const to of check) items.push({ to, item: { kind: "check" }, isLarge: true });

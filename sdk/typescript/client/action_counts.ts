@@ -17,6 +17,7 @@ const OPTIONAL_COUNTS = [
   "withoutStep",
   "outsidePeriod",
   "withoutFailedItems",
+  "handled",
   "flowJobs",
 ] as const;
 

@@ -2143,6 +2143,11 @@ export interface components {
             readonly error: components["schemas"]["ErrorReport"] | null;
             /** @description The failure group of a failed or held job. */
             readonly failure: string | null;
+            /** @description Only of a failed child whose parent, `by`, has not failed for it. The inbox, alerts and bulk retries leave it out. */
+            readonly handled?: {
+                readonly by: string;
+                readonly detail: string;
+            };
             /** @description The failure group of a job that waits for a retry, its own or a step's. */
             readonly retryingGroup: string | null;
             /** @description Set while the job is held, because its code doesn't fit its history. */
@@ -3069,6 +3074,8 @@ export interface components {
             readonly outsidePeriod?: number;
             /** @description With `onlyFailed`: further jobs, left alone because no item of that fan-out has failed. */
             readonly withoutFailedItems?: number;
+            /** @description Of a retry: further jobs, left alone because their parents have handled their errors. */
+            readonly handled?: number;
             /** @description Of a retry: how many of its jobs have a flow that goes on only with `resumeFlow`. */
             readonly flowJobs?: number;
             /** @description Of a purge with `descendants`. The numbers leave out those that have matched. */

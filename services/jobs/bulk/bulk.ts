@@ -19,7 +19,7 @@ import { findJobs, isOfFilter } from "../find/find_jobs.ts";
 import { mayHavePastDeadline } from "../find/past_deadline.ts";
 import { type FlowOrder, orderOf } from "../in_flow/in_order.ts";
 import { Lineage } from "../in_flow/lineage.ts";
-import { type Outlook, Outlooks, type Resumption } from "../in_flow/outlook.ts";
+import { isPlainRetry, type Outlook, Outlooks, type Resumption } from "../in_flow/outlook.ts";
 import { readEach } from "../read_each.ts";
 import { Passes } from "../removal/passes.ts";
 import { Removal, type RemovalDeps } from "../removal/removal.ts";
@@ -27,6 +27,7 @@ import type { SideEffects } from "../removal/side_effects.ts";
 import { type KnownJob, selectedJob } from "../removal/surroundings.ts";
 import { beganMsOf, type BulkRequest, type Needless, type Unmet } from "../requests.ts";
 import { RetryWarnings } from "../retry_warnings.ts";
+import { refusalOfStanding, Standings } from "../standing.ts";
 import { isJobId } from "../submit/job_ids.ts";
 import {
   hasNothingToResume,
@@ -226,6 +227,7 @@ class BulkCall {
           isChosen(stored, job, this.request) && !isPassedOver(job, this.request),
       })
       : undefined;
+    const standings = new Standings(this.deps.system);
     const outlooks = new Map<ActorId, Outlook | undefined>();
     const outcomes = new Map<ActorId, Unmet | undefined>();
     const warnings = new Map<ActorId, readonly string[]>();
@@ -246,7 +248,7 @@ class BulkCall {
       else if (job.purged || isPassedOver(job, this.request)) continue;
       else if (hasNothingToResume(job, this.request, outlook)) continue;
       else if (isSpared(job, this.request)) spared.push(job.createdAtMs);
-      else outcomes.set(id, await this.#refusalOf(id, job, outlook));
+      else outcomes.set(id, await this.#refusalOf(id, job, { outlook, standings }));
       if (!outcomes.has(id) || outcomes.get(id) !== undefined) continue;
       if (this.request.command === "retry") {
         // A flow that retries a job keeps the order by itself.
@@ -343,8 +345,13 @@ class BulkCall {
   async #refusalOf(
     id: ActorId,
     job: JobState,
-    outlook: Outlook | undefined,
+    { outlook, standings }: { outlook: Outlook | undefined; standings: Standings },
   ): Promise<Unmet | undefined> {
+    const { command, ids } = this.request;
+    const isBlind = ids === undefined && isPlainRetry(this.request);
+    const left = command === "retry" &&
+      refusalOfStanding(job, await standings.of(id, job), { isBlind });
+    if (left) return left;
     const nowMs = this.deps.clock.wallMs();
     const isRetried = outlook?.resumption?.retry === "done";
     const refusal = outlook?.refusal ??

@@ -3,6 +3,7 @@
  *
  * Intuition: the store counts the labels of the groups, and two jobs of each say the rest. Jobs that failed on an
  * earlier version have no such label: they show as a difference to the tallies, and are then indexed in the background.
+ * Handled children that it has stored without their mark get it in the same way (unmarked_children.ts).
  *
  * Cost: O(groups), however many jobs there are.
  * @module
@@ -11,6 +12,7 @@ import { decodeJob, failureIn, JOB_KIND, label, parseAnyTally } from "../../../a
 import {
   failedAtMs,
   failureOf,
+  handledGroupOf,
   isDismissed,
   isHeldGroup,
   isRetryingGroup,
@@ -28,6 +30,8 @@ import type { JobListQuery, Within } from "../requests.ts";
 import { findJobs } from "./find_jobs.ts";
 import { countPastDeadline } from "./past_deadline.ts";
 import { sampleTenants } from "./tenant_sample.ts";
+import { UnmarkedChildren } from "./unmarked_children.ts";
+import type { VersionGate } from "../../versions/version_gate.ts";
 
 /** Groups of one queue that are counted. */
 const QUEUE_GROUPS_MAX = 2_000;
@@ -91,12 +95,19 @@ export class Failures {
   readonly #reindexAtMs = new Map<string, number>();
   /** Groups that an earlier version made by other rules; their jobs are indexed again. */
   readonly #outdated = new Set<string>();
+  readonly #unmarked: UnmarkedChildren;
   #reindexing = Promise.resolve();
 
   constructor(
-    private readonly system: Pick<ActorSystem, "find" | "tallies" | "labelCounts" | "ref">,
+    private readonly system: Pick<
+      ActorSystem,
+      "find" | "tallies" | "labelCounts" | "ref" | "read" | "journal"
+    >,
     private readonly clock: Pick<Clock, "wallMs">,
-  ) {}
+    versions: VersionGate,
+  ) {
+    this.#unmarked = new UnmarkedChildren(system, versions);
+  }
 
   /** Rejects with `Fault`. Reads follow one another, so that commits get their turn in between. */
   async list(query: FailureQuery): Promise<FailureGroups> {
@@ -117,7 +128,8 @@ export class Failures {
       let grouped = 0;
       for (const [name, count] of counts) {
         const id = name.slice(label.failure("").length);
-        if (isDismissed(id) === query.dismissed) counted.push({ id, count });
+        const isShown = id !== handledGroupOf(queue) && isDismissed(id) === query.dismissed;
+        if (isShown) counted.push({ id, count });
         grouped += count;
       }
       if (grouped < failed && query.id === undefined && !query.dismissed) {
@@ -192,6 +204,7 @@ export class Failures {
         this.#outdated.add(id);
         this.#reindexSoon(queue);
       }
+      if (this.#unmarked.suspects(id, snapshot.id, job)) this.#reindexSoon(queue);
       return { jobId: snapshot.id, name, error, lastAtMs: failedAtMs(job) };
     }).sort((one, other) => one.lastAtMs - other.lastAtMs);
     if (!first || !last) return [];
@@ -270,6 +283,7 @@ export class Failures {
   }
 
   async #reindex(queue: string): Promise<void> {
+    await this.#unmarked.mark(queue);
     let query: JobListQuery = {
       filter: { state: "failed", queue },
       order: "newest",

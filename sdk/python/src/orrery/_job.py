@@ -95,6 +95,12 @@ class Job:
         return shown and Collected(shown["key"], shown["count"], shown["size"], shown["open"])
 
     @property
+    def handled_by(self) -> str | None:
+        """The parent of a failed child, if that has not failed for it."""
+        parent: str | None = self.raw.get("handled", {}).get("by")
+        return parent
+
+    @property
     def retrying_group(self) -> str | None:
         """The failure group of a job that waits for a retry, its own or a step's."""
         group: str | None = self.raw.get("retryingGroup")

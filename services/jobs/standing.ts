@@ -1,0 +1,204 @@
+/**
+ * Standing: what has become of the error of a failed or cancelled child, and so whether a retry may run it again.
+ *
+ * Intuition: the parent is read, so the answer needs no mark on the child and no news that may still be on its way. A
+ * child for which its parent has failed stands as that parent does.
+ *
+ * Invariant: services.ST1. A retry runs no child whose error its parent has got, or is about to get, and has not failed
+ * for. If nobody can know what the parent has made of the error, only a retry does that names the child, or that
+ * asks for a repetition.
+ * Not here: the inbox and alerts (actors/job/waits/handled.ts).
+ * @module
+ */
+import { isMarker } from "../../actors/job/attempt/waits.ts";
+import { ownJob } from "../../actors/job/ownership.ts";
+import type { JobState } from "../../actors/job/state.ts";
+import {
+  fanOutOfItem,
+  isChildId,
+  isUndoId,
+  itemIndexOf,
+} from "../../actors/job/submitting/child_ids.ts";
+import { causesOf } from "../../actors/job/waits/failed_calls.ts";
+import { BY_PARENT } from "../../actors/job/waits/outbox.ts";
+import type { OpenWait } from "../../actors/job/waits/state.ts";
+import { type ActorId, actorId } from "../../runtime/ids.ts";
+import type { ActorSystem } from "../../runtime/system/actor_system.ts";
+import type { RetryOptions, Unmet } from "./requests.ts";
+import { entriesOf, follows } from "./rerun/entries.ts";
+import { Journal, type Outline } from "./rerun/journal.ts";
+import { Obstacle } from "./rerun/obstacle.ts";
+import { isJobId } from "./submit/job_ids.ts";
+
+export type Standing =
+  /** No parent has got its error: it is no child, an undo, or a detached child that has outlived its parent. */
+  | "own"
+  /** Its parent would take another outcome of it. */
+  | "awaited"
+  /** Its end is on its way to its parent. */
+  | "untold"
+  /** Its parent has failed for it. For an item: its parent has failed, and done nothing after that fan-out. */
+  | "cause"
+  /** Its parent has gone on without it. */
+  | "handled"
+  /** Its parent has stored its failure, and may or may not look at it: it is an item, or detached. */
+  | "counted"
+  /** Its parent, or the run that called it, no longer exists. */
+  | "orphan";
+
+export interface ChildStanding {
+  readonly standing: Standing;
+  /** The ancestor whose reaction decides, if it exists. For `cause` and `awaited`, that is the job's own parent. */
+  readonly parent?: { readonly id: ActorId; readonly job: JobState };
+}
+
+/** How a retry has come to a job. */
+interface RetryReach {
+  /** A filter has selected it for a plain retry, so nobody has asked for it, or for a repetition. */
+  readonly isBlind?: boolean;
+  /** A request for it alone runs it from its start or from a step, and so asks for a repetition. */
+  readonly repeats?: boolean;
+}
+
+/** Each may have megabytes. */
+const PARENTS_KEPT_MAX = 16;
+
+const UNSURE = {
+  counted: "its parent has stored its failure, and may have made up for it",
+  orphan: "the run of its parent no longer exists, and may have made up for its failure",
+} as const;
+
+/** For the jobs of one request, or one page of it: siblings share the reading of their parent. Its methods reject with `Fault`. */
+export class Standings {
+  readonly #parents = new Map<ActorId, Promise<JobState | undefined>>();
+  readonly #histories = new Map<ActorId, Promise<readonly Outline[]>>();
+
+  constructor(private readonly system: Pick<ActorSystem, "read" | "journal">) {}
+
+  async of(id: ActorId, job: JobState): Promise<ChildStanding> {
+    const { submittedBy: parentId } = job.spec;
+    const isChild = isChildId(id) && !isUndoId(id) && parentId !== undefined;
+    if (!isChild || !hasEndedBadly(job)) return { standing: "own" };
+    if (this.#parents.size > PARENTS_KEPT_MAX) {
+      this.#parents.clear();
+      this.#histories.clear();
+    }
+    const stored = await this.#parents.getOrInsertComputed(
+      parentId,
+      async () => ownJob(await this.system.read(parentId), {}),
+    );
+    // A later job may have the parent's id.
+    if (stored === undefined || stored.createdAtMs > job.finishedAtMs!) {
+      return { standing: job.handled ? "handled" : "orphan" };
+    }
+    const parent = { id: parentId, job: stored };
+    const standing = await this.#beside(parent, id, job);
+    if (standing !== "cause" && standing !== "awaited") return { standing, parent };
+    const above = await this.of(parentId, stored);
+    return ["own", "awaited", "cause"].includes(above.standing) ? { standing, parent } : above;
+  }
+
+  async #beside(
+    parent: NonNullable<ChildStanding["parent"]>,
+    id: ActorId,
+    job: JobState,
+  ): Promise<Standing> {
+    const base = fanOutOfItem(id);
+    const open = parent.job.waits?.open.find(({ child }) => child === (base ?? id));
+    if (open !== undefined) {
+      const isTaken = open.fanOut?.active.includes(itemIndexOf(id, open.child!)!) === false;
+      return isTaken ? "counted" : standingInWait(job, open, parent.job);
+    }
+    if (causesOf(parent.job).some(({ child }) => child === id)) return "cause";
+    if (job.spec.isAttached) return "handled";
+    const lines = await this.#historyOf(parent);
+    const ended = lines.flatMap((line) => "wait" in line ? line.wait : [])
+      .findLast(({ child }) => child === (base ?? id));
+    if (ended === undefined) return "orphan";
+    if (ended.detached) return hasOutlived(job, parent.job) ? "own" : "counted";
+    if (base === undefined) return "handled";
+    if (parent.job.state !== "failed") return "counted";
+    const entries = entriesOf(parent.job, lines);
+    const fanOut = entries.find(({ kind, name, turn }) =>
+      kind === "each" && name === ended.name && turn === ended.turn
+    )!;
+    return entries.some((one) => !isMarker(one.name) && follows(one, fanOut)) ? "counted" : "cause";
+  }
+
+  /** Empty if it can't be read. */
+  #historyOf(parent: NonNullable<ChildStanding["parent"]>): Promise<readonly Outline[]> {
+    return this.#histories.getOrInsertComputed(
+      parent.id,
+      () =>
+        new Journal(this.system, parent).outlines().catch((error) => {
+          if (error instanceof Obstacle) return [];
+          throw error;
+        }),
+    );
+  }
+}
+
+function hasEndedBadly({ state }: JobState): boolean {
+  return state === "failed" || state === "cancelled";
+}
+
+function hasOutlived(child: JobState, { finishedAtMs }: JobState): boolean {
+  return finishedAtMs !== null && finishedAtMs <= child.finishedAtMs!;
+}
+
+/** Of a child whose outcome the parent hasn't taken. */
+function standingInWait(child: JobState, wait: OpenWait, parent: JobState): Standing {
+  if (parent.state === "completed") return wait.detached ? "own" : "handled";
+  const isCalledAgain = (wait.againMs ?? -Infinity) > child.finishedAtMs!;
+  // (waits.W9)
+  const isNoOutcome = child.state === "cancelled" &&
+    (child.cancelledBy === BY_PARENT || parent.finishedAtMs !== null);
+  return isCalledAgain || isNoOutcome ? "awaited" : "untold";
+}
+
+/** The same as {@link refusalOfStanding} for a request that is about to retry this job. Rejects with `Fault`. */
+export async function refusalOfChild(
+  system: Pick<ActorSystem, "read" | "journal">,
+  id: string,
+  { onBehalfOf = {}, fromStart, fromStep }: RetryOptions,
+): Promise<Unmet | undefined> {
+  const job = isChildId(id) && isJobId(id) && ownJob(await system.read(id), onBehalfOf);
+  if (!job) return undefined;
+  const standing = await new Standings(system).of(actorId(id), job);
+  return refusalOfStanding(job, standing, { repeats: Boolean(fromStart || fromStep) });
+}
+
+/** Why the retry of a job with this standing is refused (services.ST1); undefined: it isn't. */
+export function refusalOfStanding(
+  { state }: JobState,
+  { standing, parent }: ChildStanding,
+  { isBlind, repeats }: RetryReach,
+): Unmet | undefined {
+  const refusal = (text: (whom: string) => string) => {
+    const why = text(parent ? `its parent ${parent.id}` : "its parent");
+    return { kind: "refused", state, why, general: text("its parent") } as const;
+  };
+  if (standing === "untold") {
+    const text = (whom: string) =>
+      `${whom} is about to get its error, and may handle it: try again when that has ended`;
+    return { ...refusal(text), isTemporary: true };
+  }
+  if (standing === "handled" && !repeats) {
+    const way = parent && hasEndedBadly(parent.job)
+      ? "To go on, retry the parent"
+      : "If that work is still needed, submit a new job";
+    const text = (whom: string) =>
+      `${whom} has gone on without it, so a retry could repeat work that has been replaced. ${way}`;
+    return { ...refusal(text), needless: "handled" };
+  }
+  if (!isBlind || standing !== "counted" && standing !== "orphan") return undefined;
+  const why = `${UNSURE[standing]}. If it hasn't, retry this job by its id`;
+  const repair = ", or repair a fan-out from its parent with --only-failed";
+  return { kind: "refused", state, why, general: standing === "counted" ? why + repair : why };
+}
+
+/** What a retry that isn't refused has to say. */
+export function warningsOfStanding({ standing }: ChildStanding): string[] {
+  if (standing !== "counted" && standing !== "orphan") return [];
+  return [`${UNSURE[standing]}. Then this retry repeats that work`];
+}
