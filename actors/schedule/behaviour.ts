@@ -33,6 +33,7 @@ import type {
   ScheduleReply,
 } from "./messages.ts";
 import type { ScheduleContext, TimetableOf } from "./context.ts";
+import { namedRun } from "./run/run.ts";
 import { NO_STREAK } from "./run/streak.ts";
 import { undeclaredOf } from "./problems.ts";
 import { DECLARED_PAUSE_NOTE, type ScheduleState, UNDECLARED_PAUSE_NOTE } from "./state.ts";
@@ -108,16 +109,13 @@ function receive(
       turn.foundAhead(message);
       return turn.step();
     case "resume":
-    case "trigger":
       return commanded(turn, message, scene.context.nowMs);
+    case "trigger":
     case "replace":
     case "delete":
     case "pause":
     case "backfill":
-      if (
-        message.over === undefined &&
-        (message.kind === "replace" ? turn.mustCheckAhead : turn.mustCheck)
-      ) {
+      if (message.over === undefined && mustCheckFor(turn, message)) {
         return { state, reply: { kind: "look-first", jobIds: state.open }, effects: [] };
       }
       turn.over(message.over ?? []);
@@ -125,6 +123,18 @@ function receive(
     default:
       return unreachable(message);
   }
+}
+
+/** Tells whether the command depends on which of the open runs have ended. */
+function mustCheckFor(turn: ScheduleTransition, { kind }: ScheduleCommand): boolean {
+  if (kind === "trigger") return runInTheWay(turn.state) !== undefined;
+  return kind === "replace" ? turn.mustCheckAhead : turn.mustCheck;
+}
+
+/** An open run beside which no other may start (schedule.H3). With `skip-unstarted`, jobs may run together. */
+function runInTheWay({ spec: { overlap, flow }, open }: ScheduleState): string | undefined {
+  const mayOverlap = overlap === "allow" || overlap === "skip-unstarted" && flow === undefined;
+  return mayOverlap ? undefined : open[0];
 }
 
 /** Earlier failures no longer count. */
@@ -239,6 +249,15 @@ function triggered(
   const { last } = turn.state;
   if (isOnlyOne && last !== null && last.nominalAtMs >= Math.min(unlessRunSinceMs, nowMs)) {
     return refused(turn, "it has had a run since that time");
+  }
+  const earlier = runInTheWay(turn.state);
+  if (earlier !== undefined) {
+    const { flowId, jobId } = namedRun(earlier);
+    return refused(
+      turn,
+      `its run ${flowId ?? jobId} has not finished, and overlap "${turn.state.spec.overlap}" ` +
+        "allows one run at a time: trigger it when that run has ended, or cancel that run first",
+    );
   }
   return turn.step({ kind: "fired", jobIds: [turn.trigger({ isOnlyOne })] });
 }

@@ -214,17 +214,19 @@ Deno.test("a restored schedule respects its earlier runs (schedule.H3)", () => {
   assert.deepEqual(hosted.decisions, ["1 fired", "2 skipped-overlap"]);
 });
 
-Deno.test("a trigger fires now, whatever else is true; the next fire respects its run", () => {
+Deno.test("a trigger fires now, also while paused; the next fire respects its run", () => {
   const hosted = new HostedSchedule();
   hosted.tell({ kind: "pause", note: null });
   const first = hosted.tell({ kind: "trigger" });
-  const second = hosted.tell({ kind: "trigger" });
+  assert.equal(hosted.tell({ kind: "trigger" })?.kind, "look-first");
+  assert.equal(hosted.tell({ kind: "trigger", over: [] })?.kind, "refused");
+  const second = hosted.tell({ kind: "trigger", over: hosted.state.open });
   assert.ok(first?.kind === "fired" && second?.kind === "fired");
   assert.notEqual(first.jobIds[0], second.jobIds[0], "two in one millisecond are two");
   assert.match(first.jobIds[0]!, /^nightly@trigger-\d{4}-/);
   hosted.tell({ kind: "resume" });
   hosted.wake();
-  look(hosted, [first.jobIds[0]!]);
+  look(hosted, [second.jobIds[0]!]);
   assert.deepEqual(hosted.decisions.slice(2), ["1 skipped-overlap"]);
 });
 

@@ -48,7 +48,7 @@ export type ScheduleCommand =
     | { readonly kind: "pause"; readonly note: string | null }
     | { readonly kind: "resume" }
     | { readonly kind: "delete" }
-    /** Fires now, whatever its rule and its overlap policy. */
+    /** Fires now, whatever its rule, unless its overlap policy forbids a run beside an open one. */
     | { readonly kind: "trigger"; readonly unlessRunSinceMs?: number }
     /**
      * Creates the missing jobs of these nominal times: at most `ATOMIC_INSERTS_MAX`; times that are no decided fires

@@ -19,7 +19,7 @@
  *   schedule.H2. A job's id names schedule and nominal time, so that no time has two jobs, whatever is repeated
  *       (promise.P3).
  *   schedule.H3. With any overlap policy except `allow`, a job is created only when no earlier one is known to be open.
- *       With `skip-unstarted`, a job is open only until it starts.
+ *       With `skip-unstarted`, a job is open only until it starts, and blocks no trigger.
  *   schedule.H4. A step inserts at most `ATOMIC_INSERTS_MAX` actors; fires beyond that wait for the next.
  *   schedule.H6. No fire that the misfire policy makes up for is skipped for an overlap, nor are those that come
  *       meanwhile. Only with `skip-unstarted` does a run that has yet to start stand for that of `fire-once`.

@@ -26,7 +26,6 @@ import {
   select,
   show,
   table,
-  toast,
 } from "../parts/dom.js";
 import { count, fullMoment, many, moment, span, zonedClock } from "../parts/format.js";
 import { areValuesHidden } from "../settings.js";
@@ -173,11 +172,7 @@ function lastRun({ last }) {
  * @param {string} [kind]
  */
 function triggerButton({ id }, load, kind = "") {
-  const trigger = async () => {
-    const answer = await post(`/schedule/${part(id)}/trigger`);
-    for (const warning of answer.warnings ?? []) toast(warning, "bad");
-    return answer;
-  };
+  const trigger = () => post(`/schedule/${part(id)}/trigger`);
   /** @param {api.ScheduleTriggered} answer */
   const made = ({ jobId, flowId }) => `Created ${flowId ?? jobId}`;
   return button("Trigger now", () => act(trigger, made, load), { kind, needs: "write" });

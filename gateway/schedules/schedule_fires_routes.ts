@@ -183,14 +183,16 @@ function triggerRoute(): Route {
     tag: "schedules",
     summary: "Run a schedule now",
     description:
-      "Ignores the rule and the overlap policy, and works while the schedule is paused. It " +
-      "does not count toward the schedule's runs. Each call creates a job. `warnings` says so if " +
-      "it overlaps with another run against the policy.",
+      "Ignores the rule, and works while the schedule is paused. It does not count toward the " +
+      "schedule's runs.",
     params: scheduleParams,
     query: triggerQuery,
     responses: {
       202: { description: "The job is durable", schema: triggerResponseSchema },
-      409: { description: "It has had a run since `unlessRunSince`" },
+      409: {
+        description:
+          "An earlier run is unfinished and `overlap` allows no second one, or it has had a run since `unlessRunSince`",
+      },
     },
     handle: async ({ params: { id }, query }, { schedules }) => {
       const outcome = await schedules.trigger(id, query.unlessRunSince);
@@ -199,23 +201,9 @@ function triggerRoute(): Route {
       const location = made.flowId === undefined
         ? `/job/${encodeURIComponent(made.jobId ?? "")}`
         : `/flow/${encodeURIComponent(made.flowId)}`;
-      const { beside } = outcome;
-      return new Reply(202, { ...made, ...(beside && { warnings: [overlapWarning(beside)] }) }, {
-        location,
-      });
+      return new Reply(202, made, { location });
     },
   });
-}
-
-function overlapWarning(
-  { overlap, runIds }: { readonly overlap: string; readonly runIds: readonly string[] },
-): string {
-  const { jobId, flowId } = namedRun(runIds[0]!);
-  const others = runIds.length === 1
-    ? `${flowId ?? jobId} has not finished`
-    : `${runIds.length} earlier runs have not finished, such as ${flowId ?? jobId}`;
-  return `a trigger ignores overlap "${overlap}": the new run doesn't wait, although ${others}. ` +
-    "Cancel one if they must not run together";
 }
 
 function backfillRoute(): Route {

@@ -138,7 +138,7 @@ export const schedulePageResponseSchema = z.strictObject({
 }).meta({ id: "SchedulePage" });
 
 /** What became of a trigger. */
-export const triggerResponseSchema = z.strictObject({ ...made, warnings }).meta({
+export const triggerResponseSchema = z.strictObject(made).meta({
   id: "ScheduleTriggered",
 });
 

@@ -34,7 +34,7 @@ export async function askSchedule(
 }
 
 /** Those of a schedule's runs that are no longer open (schedule.H3). Rejects with `Fault`. */
-export async function runsOver(
+async function runsOver(
   system: Pick<ActorSystem, "readAll">,
   schedule: Snapshot,
   runIds: readonly string[],

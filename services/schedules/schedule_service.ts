@@ -32,7 +32,6 @@ import type { Recurrences } from "../../actors/schedule/recurrence/recurrences.t
 import { jobsOf, runId } from "../../actors/schedule/run/run.ts";
 import type { ScheduleSpec } from "../../actors/schedule/spec.ts";
 import type { ScheduleState } from "../../actors/schedule/state.ts";
-import { fallBackTo } from "../../runtime/caught_bug.ts";
 import type { AskOutcome } from "../../runtime/actor/behaviour.ts";
 import { unanswered } from "../../runtime/actor/unanswered.ts";
 import type { Clock } from "../../runtime/clock.ts";
@@ -47,7 +46,7 @@ import { queuesWithin } from "../jobs/search.ts";
 import { FIRES_CHECKED_MAX } from "../limits.ts";
 import { withLastStates } from "./last_run.ts";
 import { findMissingTimes, type MissingTimesPage } from "./missing_times.ts";
-import { askSchedule, type CommandReply, runsOver } from "./ask_schedule.ts";
+import { askSchedule, type CommandReply } from "./ask_schedule.ts";
 import type {
   FiredOutcome,
   Preview,
@@ -192,20 +191,9 @@ class Schedules implements ScheduleService {
       ...(unlessRunSinceMs !== undefined && { unlessRunSinceMs }),
     });
     if (outcome.kind !== "replied") return unanswered(outcome);
-    const { reply, snapshot } = outcome;
+    const { reply } = outcome;
     if (reply.kind === "refused") return reply;
-    const jobIds = reply.kind === "fired" ? reply.jobIds : [];
-    const { spec: { overlap }, open } = decodeSchedule(snapshot);
-    const others = overlap === "allow" ? [] : open.filter((one) => !jobIds.includes(one));
-    // The run exists, so a failed read must not make the caller trigger another.
-    const over = await runsOver(this.deps.system, snapshot, others).catch(fallBackTo(others));
-    const runIds = others.filter((one) => !over.includes(one));
-    return {
-      kind: "fired",
-      jobIds,
-      nextMs: null,
-      ...(runIds.length > 0 && { beside: { overlap, runIds } }),
-    };
+    return { kind: "fired", jobIds: reply.kind === "fired" ? reply.jobIds : [], nextMs: null };
   }
 
   /** As many looks, and steps of the actor, as the range takes; those that it may take are bounded. */

@@ -40,16 +40,7 @@ export type ScheduleOutcome =
 export type FiredOutcome =
   | Exclude<ScheduleOutcome, { kind: "done" }>
   /** `nextMs`: from where a backfill that was too long for one request goes on; null: it is done. */
-  | {
-    readonly kind: "fired";
-    readonly jobIds: readonly string[];
-    readonly nextMs: number | null;
-    /** Of a trigger: the runs under way, beside which the schedule's `overlap` would have started none. */
-    readonly beside?: {
-      readonly overlap: ScheduleSpec["overlap"];
-      readonly runIds: readonly string[];
-    };
-  };
+  | { readonly kind: "fired"; readonly jobIds: readonly string[]; readonly nextMs: number | null };
 
 /** A page of a list. */
 export interface SchedulePage {
@@ -107,7 +98,7 @@ export interface ScheduleService {
   pause(id: string, note: string | null): Promise<ScheduleOutcome>;
   resume(id: string): Promise<ScheduleOutcome>;
   remove(id: string): Promise<ScheduleOutcome>;
-  /** Refused if it has a run of `unlessRunSinceMs` or later. */
+  /** Refused if it has a run of `unlessRunSinceMs` or later, or an open one that the new one must not overlap. */
   trigger(id: string, unlessRunSinceMs?: number): Promise<FiredOutcome>;
   backfill(
     id: string,

@@ -106,7 +106,7 @@ export const overlaps: Checker = {
         for (const { decision, jobId } of linesOf(event)) {
           if (jobId === null || decision === "backfilled") continue;
           const open = [...earlier].find((id) => isOpen(ledger.committed(id)?.job));
-          if (decision === "fired" && overlap !== "allow" && open !== undefined) {
+          if (overlap !== "allow" && open !== undefined) {
             fail(event.id, `${jobId} was made while ${open} is not over`);
           }
           earlier.add(jobId as ActorId);

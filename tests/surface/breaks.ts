@@ -14,10 +14,11 @@ const INTENDED: Readonly<Record<string, readonly RegExp[]>> = {
     /^POST \/job\/\{id\}\/purge › .*starts: is gone$/,
     // Counts refuse the filters that they warned of.
     /^GET \/jobs\/counts › .*warnings: is gone$/,
+    // A trigger refuses the overlap that it warned of.
+    /^POST \/schedule\/\{id\}\/trigger › .*warnings: is gone$/,
     // Nothing is refused because of an older node, which was these routes' only conflict.
     / › needsVersion: /,
     /^(DELETE \/job\/\{id\}\/signal\/\{name\}|POST \/queues\/(pause|resume)) › 409: is gone$/,
-    /^(PUT \/queue\/\{name\}|POST \/queue\/\{name\}\/reset) › 409: is gone$/,
     / › (submitChanged: is gone$|effect: was "submitted-changed")/,
   ],
   graph: [

@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { commandNode } from "../support/command_node.ts";
 import { virtualNode } from "../support/virtual_node.ts";
 
 const job = { name: "work" };
@@ -123,27 +122,4 @@ Deno.test("succeedBy and alertAfterFailures warn while no alert rule matches the
   assert.deepEqual(await fields(), ["succeedBy", "alertAfterFailures"]);
   await ask("PUT /alerts/rules/r", { ...rule, match: { schedule: "night*", queue: "default" } });
   assert.deepEqual(await fields(), ["alertAfterFailures"]);
-});
-
-Deno.test("a trigger that ignores overlap says so, and still starts its run", async () => {
-  const { client, pass, count, orrery } = commandNode({ work: (ctx) => ctx.sleep("1h") });
-  const cron = "0 0 1 1 *";
-  const flow = { jobs: [{ key: "a", job }] };
-  for (const [id, runs] of Object.entries({ job: { job }, flow: { flow } })) {
-    await client.schedules.put(id, { cron, overlap: "skip", ...runs });
-    const first = await client.schedules.trigger(id);
-    assert.equal(first.warnings, undefined);
-    assert.deepEqual((await client.schedules.trigger(id)).warnings, [
-      `a trigger ignores overlap "skip": the new run doesn't wait, although ${
-        first.flowId ?? first.jobId
-      } has not finished. Cancel one if they must not run together`,
-    ]);
-    assert.match(await orrery(`schedule trigger ${id}`), /^0 .*overlap "skip".*2 earlier runs/s);
-  }
-  assert.equal(await count(), 6);
-  await pass("2h");
-  assert.equal((await client.schedules.trigger("job")).warnings, undefined, "all have ended");
-  await client.schedules.put("free", { cron, overlap: "allow", job });
-  await orrery("schedule trigger free");
-  assert.equal((await client.schedules.trigger("free")).warnings, undefined);
 });

@@ -49,7 +49,7 @@ Deno.test("a trigger with unlessRunSince makes one run, which later times see", 
   await assert.rejects(trigger(START), /has had a run since/);
   await setPaused(false);
   await pass("10s");
-  assert.equal((await trigger("2027-03-01T00:01:00Z"))["warnings"], undefined);
+  await trigger("2027-03-01T00:01:00Z");
   await pass("1s");
   assert.deepEqual(times(), ["00:30", "02:40"]);
 });

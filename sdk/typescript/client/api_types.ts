@@ -813,7 +813,7 @@ export interface paths {
         readonly put?: never;
         /**
          * Run a schedule now
-         * @description Ignores the rule and the overlap policy, and works while the schedule is paused. It does not count toward the schedule's runs. Each call creates a job. `warnings` says so if it overlaps with another run against the policy.
+         * @description Ignores the rule, and works while the schedule is paused. It does not count toward the schedule's runs.
          */
         readonly post: operations["triggerSchedule"];
         readonly delete?: never;
@@ -4011,8 +4011,6 @@ export interface components {
             readonly jobId: components["schemas"]["JobId"] | null;
             /** @description Set if the schedule starts flows. */
             readonly flowId?: string;
-            /** @description Warnings about settings that may not behave as you expect. */
-            readonly warnings?: readonly string[];
         };
         readonly ScheduleBackfilled: {
             /** @description The flow ids, if the schedule starts flows. */
@@ -7653,6 +7651,15 @@ export interface operations {
                     readonly "application/json": components["schemas"]["Queue"];
                 };
             };
+            /** @description It would become ordered, but has unfinished jobs with keys */
+            readonly 409: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
             /** @description Refused */
             readonly default: {
                 headers: {
@@ -7686,6 +7693,15 @@ export interface operations {
                 };
                 content: {
                     readonly "application/json": components["schemas"]["Queue"];
+                };
+            };
+            /** @description It would become ordered, but has unfinished jobs with keys */
+            readonly 409: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
                 };
             };
             /** @description Refused */
@@ -8235,7 +8251,7 @@ export interface operations {
                     readonly "application/json": components["schemas"]["ScheduleTriggered"];
                 };
             };
-            /** @description It has had a run since `unlessRunSince` */
+            /** @description An earlier run is unfinished and `overlap` allows no second one, or it has had a run since `unlessRunSince` */
             readonly 409: {
                 headers: {
                     readonly [name: string]: unknown;

@@ -15,7 +15,6 @@ from .._errors import JobNotCompletedError
 from .._protocol.http import Response
 from .._protocol.value_limit import BYTES_MAX
 from .._tasks.job_rules import Refusal
-from .._values.json_text import to_text
 from .._values.parsing import parse
 from ._agenda import Agenda
 from ._driver import Driver, Work, drive, drive_async
@@ -118,8 +117,11 @@ class Api:
             case ["GET", "schedules"]:
                 return deepcopy(self._schedules.page(query))
             case ["POST", "schedule", schedule_id, "trigger"]:
-                template = to_text(self._schedules.find(schedule_id)["job"], "the job")
-                return {"jobId": self._submit(template, None, next(iter(touched)))[0].id}
+                agenda = next(iter(touched))
+                run = self._schedules.trigger(
+                    schedule_id, lambda template: self._submit(template, None, agenda)[0]
+                )
+                return {"jobId": run.id}
             case [method, "schedule", *rest]:
                 return deepcopy(self._schedules.answer(method, rest, parse(body) or {}))
             case ["GET", "replays"]:

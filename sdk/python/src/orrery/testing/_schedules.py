@@ -1,6 +1,6 @@
 """Keeps the schedules that a test stores. Their rules aren't read: only a trigger fires them."""
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from typing import Any
 
 from .._protocol.ids import new_id
@@ -9,11 +9,24 @@ from .._values.json_text import to_text
 from ._frozen import check_job
 from ._lists import refuse_item
 from ._requests import not_modelled, read_body
+from ._stored_job import StoredJob
 
 
 class Schedules:
     def __init__(self) -> None:
         self._by_id: dict[str, dict[str, Any]] = {}
+        self._last_runs: dict[str, StoredJob] = {}
+
+    def trigger(self, schedule_id: str, submit: Callable[[str], StoredJob]) -> StoredJob:
+        schedule = self.find(schedule_id)
+        overlap = schedule.get("overlap", "skip")
+        last = self._last_runs.get(schedule_id)
+        is_open = last is not None and last.state not in ("completed", "failed", "cancelled")
+        if last and is_open and overlap not in ("allow", "skip-unstarted"):
+            why = f'its run {last.id} has not finished, and overlap "{overlap}" allows one at a time'
+            raise Refusal(409, why)
+        run = self._last_runs[schedule_id] = submit(to_text(schedule["job"], "the job"))
+        return run
 
     def find(self, schedule_id: str) -> dict[str, Any]:
         if schedule_id not in self._by_id:
