@@ -9,7 +9,7 @@
  */
 import type { ReducerContext } from "../../runtime/actor/behaviour.ts";
 import { reservePlaces } from "../order/reservations.ts";
-import { awaitTurn, holdNewJobs, joinOrLeaveKey, noteMissingPlace } from "../order/turns.ts";
+import { awaitTurn, holdNewJobs, joinOrLeaveKey } from "../order/turns.ts";
 import { dropEarlierRun, endHold, tellRelatives } from "./aftermath.ts";
 import { settleList } from "./collect/additions.ts";
 import { keepCancelTime } from "./deadlines/cancel_after.ts";
@@ -81,16 +81,15 @@ const STAGES: readonly Stage[] = [
   wakeInPlace,
 ];
 
-/** Everything that `message` does to the job `stored`. */
+/** Everything that `message` does to the job `before`. */
 export function decide(
-  stored: JobState,
+  before: JobState,
   message: JobMessage,
   context: ReducerContext,
   terms: JobTerms,
 ): JobStep {
-  const outOfTurn = awaitTurn(stored, message, context, terms);
+  const outOfTurn = awaitTurn(before, message, context, terms);
   if (outOfTurn !== undefined) return outOfTurn;
-  const before = noteMissingPlace(stored, message, context, terms);
   let step = receive(before, message, context, terms);
   if (step.state === before) return withRecheck(step, message, context); // (job.J2)
   const change = { before, message, context };

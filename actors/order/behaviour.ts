@@ -63,7 +63,8 @@ export interface Merger {
 
 /** What jobs tell their key. Both may be repeated. */
 export type KeyNews =
-  | { readonly join: readonly Place[] }
+  /** `isFollowed`: the next job of its unique key waits for it, and must make way if it has the turn (order.T8). */
+  | { readonly join: readonly Place[]; readonly isFollowed?: true }
   /** The job that had the turn has ended, or has moved to another key. With `into`, the place is a reservation. */
   | { readonly leave: Place; readonly into?: Merger };
 
@@ -194,9 +195,11 @@ function heard(key: OrderedKeyState, news: readonly KeyNews[], context: ReducerC
   }
   if (next === key) return { state: key, effects: [] };
   const { state, pages } = withPages(refilled(next), context);
-  const hasNewTask = isIdle(key) || state.passed !== key.passed;
+  const mustAskFirst = news.some((one) => "isFollowed" in one);
+  const hasNewTask = isIdle(key) || state.passed !== key.passed || mustAskFirst;
   // After a long turn, as in a backlog, the next job is unlikely to end before a second call.
-  const isLast = key.isTaken && context.nowMs > key.untilMs - TURN_CHECK_EVERY_MS + TASK_REPEAT_MS;
+  const isLast = mustAskFirst ||
+    key.isTaken && context.nowMs > key.untilMs - TURN_CHECK_EVERY_MS + TASK_REPEAT_MS;
   const step = hasNewTask ? withTask(state, context, { isLast }) : { state, effects: [] };
   return pages.length === 0 ? step : { ...step, carries: { inserts: pages } };
 }

@@ -103,20 +103,6 @@ function mayHavePlace(job: JobState): boolean {
   return keepsTurn || !isBlockedBy(job, "parents");
 }
 
-/** Tells whether the next job of its unique key waits for it. That one may have a place already, so this one takes none. */
-function isFollowed({ spec }: JobState): boolean {
-  return spec.uniqueKey !== undefined && spec.observer !== undefined;
-}
-
-/** Such a job, with the warning that its next commits add to its log (submit.IK3). */
-function withoutPlace(job: JobState, nowMs: number): JobState {
-  const keyWarning =
-    `${new Date(nowMs).toISOString()} this job runs without a place in the order ` +
-    `of its key "${job.spec.concurrencyKey}", so other jobs of that key may run beside it: it is ` +
-    "older than perKey.ordered, and its successor under its unique key waits for it";
-  return { ...job, keyWarning };
-}
-
 /** `your-turn`: the key calls a place. Refused if the job no longer has that ticket. */
 export function takeTurn(
   job: JobState,
@@ -185,7 +171,7 @@ export function awaitTurn(
 ): JobStep | undefined {
   if (message.kind === "start" && job.spec.concurrencyKey !== null && isWaiting(job.state)) {
     if (job.turn?.isHeld) return refused(job, "it waits for its turn"); // (order.T1)
-    if (lacksPlace(job, terms) && !isFollowed(job)) {
+    if (lacksPlace(job, terms)) {
       if (isTooEarlyForPlace(job, context.nowMs)) return refused(job, "it is not due yet");
       return moved({ state: job, reply: DONE, effects: [] }, { job, joins: true, context });
     }
@@ -203,18 +189,6 @@ export function awaitTurn(
   return undefined;
 }
 
-/** The job with a warning, if {@link awaitTurn} lets it start without a place. */
-export function noteMissingPlace(
-  job: JobState,
-  { kind }: JobMessage,
-  { nowMs }: ReducerContext,
-  terms: TurnTerms,
-): JobState {
-  const mustWarn = kind === "start" && job.keyWarning === undefined && isWaiting(job.state) &&
-    lacksPlace(job, terms);
-  return mustWarn ? withoutPlace(job, nowMs) : job;
-}
-
 /** Lets a job that has ended, moved, come back or got another time leave or join its ordered key (order.T3). */
 export function joinOrLeaveKey(
   step: JobStep,
@@ -227,8 +201,7 @@ export function joinOrLeaveKey(
     isTooEarlyForPlace(after, context.nowMs);
   const hasMoved = after.spec.queue !== job.spec.queue ||
     after.spec.concurrencyKey !== job.spec.concurrencyKey;
-  const hadToWait = !mayHavePlace(job) ||
-    joinsWhenDue(job) && job.turn === undefined && !isFollowed(after);
+  const hadToWait = !mayHavePlace(job) || joinsWhenDue(job) && job.turn === undefined;
   const joins = !isOver && (hasMoved || hadToWait) && needsTurn(after, terms) &&
     !isBlockedBy(after, "parents");
   if (joins || (job.turn !== undefined && (isOver || hasMoved))) {
@@ -272,7 +245,8 @@ function needsTurn({ spec }: JobState, { isOrdered }: TurnTerms): boolean {
   return takesPlace(spec) && isOrdered(spec.queue);
 }
 
-function lacksPlace(job: JobState, terms: TurnTerms): boolean {
+/** Tells whether the job would have to join its key before it starts. */
+export function lacksPlace(job: JobState, terms: TurnTerms): boolean {
   return job.turn === undefined && needsTurn(job, terms) && mayHavePlace(job);
 }
 
@@ -313,7 +287,11 @@ function moved(
   if (job.turn?.isHeld === false && (hasWoundDown || !isWatched(job, nowMs))) {
     news.push({ key: keyIdOf(job.spec), leave: [id, job.turn.ticket] });
   }
-  if (joins) news.push({ key: keyIdOf(step.state.spec), join: [[id, ticket]] });
+  if (joins) {
+    const { spec } = step.state;
+    const isFollowed = spec.uniqueKey !== undefined && spec.observer !== undefined;
+    news.push({ key: keyIdOf(spec), join: [[id, ticket]], ...(isFollowed && { isFollowed }) });
+  }
   const next = withTurn(step, joins ? { ticket, isHeld: true } : undefined);
   const inserts = step.carries?.inserts ?? [];
   // Only an end can fill a commit. The key then learns of it directly, or by its own check.

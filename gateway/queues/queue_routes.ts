@@ -33,14 +33,13 @@ import type { TimedPause } from "../../actors/timed_pause/state.ts";
 import { z } from "../../deps.ts";
 import { NAMED_SPANS } from "../../runtime/duration.ts";
 import { defaultQueueSettings } from "../../services/jobs/queue_settings_cache.ts";
-import { limitedWeightWarning } from "../../actors/queue/weight.ts";
-import type { NodeService } from "../../services/jobs/service.ts";
 import { endlessWarning, type PauseService } from "../../services/pauses/pause_service.ts";
 import { noteForAudit } from "../audit/audit_notes.ts";
 import { invalid } from "../http/problem.ts";
 import { type Route, route } from "../http/route.ts";
 import { queueResponseSchema, warnings } from "../schemas/responses.ts";
 import { simpleName, userDefinedName } from "../schemas/fields.ts";
+import { lateOrderProblem } from "./late_order.ts";
 import type { ServiceOf } from "./pause_routes.ts";
 import { lengthIn, pauseLength, queueSettingsSchema } from "./queue_settings.ts";
 import type { JobService, QueueSettings, QueueUse } from "../../services/jobs/service.ts";
@@ -69,7 +68,7 @@ const resetRequestSchema = z.strictObject({
   }),
 }).meta({ id: "QueueResetRequest" });
 
-const UNFINISHED = ["scheduled", "pending", "running", "retrying"] as const;
+const LATE_ORDER = { description: "It would become ordered, but has unfinished jobs with keys" };
 const TOO_MANY_KEYS =
   `must have at most ${LIMITED_KEYS_MAX} keys per queue: use perKey to limit all keys. ` +
   "For tenants on different plans, give each plan a queue with its own perKey and weight: see docs/recipes/plans.md";
@@ -80,7 +79,6 @@ interface QueueParts {
   /** The settings that a queue has without stored ones. */
   readonly configuredOf: (name: string) => QueueSettings;
   readonly namespaces: NodeSettings["namespaces"];
-  readonly node: Pick<NodeService, "nodes">;
 }
 
 /** The routes. A queue that nobody has set or used has the default settings. */
@@ -146,7 +144,7 @@ function getRoute({ pausesOf, configuredOf, namespaces }: QueueParts): Route {
   });
 }
 
-function setRoute({ pausesOf, configuredOf, namespaces, node }: QueueParts): Route {
+function setRoute({ pausesOf, configuredOf, namespaces }: QueueParts): Route {
   return route({
     method: "PUT",
     path: "/queue/{name}",
@@ -158,6 +156,7 @@ function setRoute({ pausesOf, configuredOf, namespaces, node }: QueueParts): Rou
     body: { schema: queueSettingsSchema },
     responses: {
       200: { description: "The updated settings", schema: queueResponseSchema },
+      409: LATE_ORDER,
     },
     handle: async ({ params: { name }, body }, caller) => {
       const [{ jobs }, pauses, configured] = [caller, pausesOf(caller), configuredOf(name)];
@@ -171,6 +170,8 @@ function setRoute({ pausesOf, configuredOf, namespaces, node }: QueueParts): Rou
       if (after > Math.max(before, LIMITED_KEYS_MAX)) {
         return invalid([{ path: "keys", message: TOO_MANY_KEYS }]);
       }
+      const lateOrder = await lateOrderProblem(jobs, [now, update]);
+      if (lateOrder !== null) return lateOrder;
       if (forMs !== undefined) await pauses.pauseQueues(name, forMs);
       const settings = forMs !== undefined && !hasLimits
         ? now
@@ -184,12 +185,6 @@ function setRoute({ pausesOf, configuredOf, namespaces, node }: QueueParts): Rou
         ...(paused || forMs) && controlKindOfQueue(name) === "commands"
           ? [controlWarning(name)]
           : [],
-        ...settings.perKey.ordered && !now.perKey.ordered
-          ? await lateOrderWarnings(name, jobs)
-          : [],
-        ...hasLimits
-          ? await weightWarnings(settings, answer.namespaceSlots !== undefined, node)
-          : [],
       ];
       return { ...answer, ...(texts.length > 0 && { warnings: texts }) };
     },
@@ -199,19 +194,6 @@ function setRoute({ pausesOf, configuredOf, namespaces, node }: QueueParts): Rou
 function controlWarning(queue: string): string {
   return `the queue ${queue} carries Celery's remote control: until it is resumed, workers answer ` +
     "no ping, and running workers hear of no revocation; pausing all queues would spare it";
-}
-
-/** For a queue that has just become ordered. */
-async function lateOrderWarnings(name: string, jobs: JobService): Promise<string[]> {
-  const counts = (await jobs.counts()).get(name);
-  const unfinished = UNFINISHED.reduce((sum, state) => sum + (counts?.get(state) ?? 0), 0);
-  return unfinished === 0 ? [] : [
-    `the queue ${name} already has ${unfinished} unfinished ${
-      unfinished === 1 ? "job" : "jobs"
-    }. ` +
-    "Those with a key take their place only when they would start, so new jobs may overtake them, " +
-    "or run beside them. If their order matters, let them finish before you submit more",
-  ];
 }
 
 function resetRoute({ pausesOf, configuredOf, namespaces }: QueueParts): Route {
@@ -228,11 +210,14 @@ function resetRoute({ pausesOf, configuredOf, namespaces }: QueueParts): Route {
     body: { schema: resetRequestSchema, optional: true, readsOnlyDryRun: true },
     responses: {
       200: { description: "The settings, and what has changed", schema: queueResponseSchema },
+      409: LATE_ORDER,
     },
     handle: async ({ params: { name }, body: { dryRun }, raw }, caller) => {
       const [{ jobs }, pauses, configured] = [caller, pausesOf(caller), configuredOf(name)];
       if (dryRun) noteForAudit(raw, { dryRun });
       const before = await jobs.queue(name);
+      const lateOrder = await lateOrderProblem(jobs, [before, configured]);
+      if (lateOrder !== null) return lateOrder;
       const settings = dryRun ? before : await jobs.setQueue({ ...configured, only: "reset" });
       const changes = resetChanges(before, configured);
       return { ...await currentView(settings, { jobs, pauses, configured, namespaces }), changes };
@@ -330,17 +315,6 @@ function changed(now: QueueSettings, asked: z.output<typeof queueSettingsSchema>
     perKey: keys,
     ...(asked.keys && { keyChanges: asked.keys }),
   };
-}
-
-async function weightWarnings(
-  settings: QueueSettings,
-  sharesSlots: boolean,
-  node: QueueParts["node"],
-): Promise<string[]> {
-  if ((settings.weight ?? 1) === 1) return [];
-  const alive = (await node.nodes()).filter(({ state }) => state === "alive");
-  const warning = limitedWeightWarning(settings, { sharesSlots, isAlone: alive.length <= 1 });
-  return warning === undefined ? [] : [warning];
 }
 
 function view(

@@ -116,21 +116,3 @@ Deno.test("a key with namespaces pauses only its own queues, and sees only the p
   assert.deepEqual((await post("blue", "resume", "blue.eu")).json, { all: true, namespaces: [] });
   assert.equal((await ask("blue", "GET /queue/blue")).json.pausedBy, "*");
 });
-
-Deno.test("a weight beside a limit gets a warning if there are several nodes", async () => {
-  const { ask, node } = setup();
-  const warningsOf = async (body: unknown) =>
-    queueResponseSchema.parse((await ask("PUT /queue/mail", { body })).json).warnings;
-  assert.equal(await warningsOf({ weight: 4, concurrency: 10 }), undefined);
-  const [own] = await node.nodes();
-  node.nodes = () => Promise.resolve([own!, { ...own!, id: "b" }]);
-  assert.match(String(await warningsOf({ weight: 4 })), /fewer starts than its weight/);
-  assert.equal(await warningsOf({ concurrency: null }), undefined);
-  assert.match(String(await warningsOf({ perKey: { concurrency: 5 } })), /fewer starts/);
-  assert.equal(await warningsOf({ weight: 1 }), undefined);
-  assert.equal(await warningsOf({ weight: 4, perKey: null }), undefined);
-  const ordered = { perKey: { ordered: true } };
-  assert.match(String(await warningsOf(ordered)), /a weight and perKey.ordered/);
-  node.nodes = () => Promise.resolve([own!]);
-  assert.match(String(await warningsOf({ weight: 5 })), /a weight and perKey.ordered/);
-});

@@ -90,18 +90,45 @@ Deno.test("a descendant that names the ordered key of a job which waits for it r
   ]);
 });
 
-Deno.test("ordering a queue with unfinished jobs warns, and so does a job that then gets no place", async () => {
-  const { client, pass, log } = commandNode({ leaf: () => {}, main: (ctx) => ctx.sleep("1h") });
-  const order = async (queue: string) =>
-    (await client.queues.put(queue, { perKey: { ordered: true } })).warnings;
-  const unique = { key: "u", onConflict: "queue-one" } as const;
-  const first = await client.submit("main", null, { ...ACCOUNT, unique });
-  await pass("1s");
-  await client.submit("leaf", null, { ...ACCOUNT, unique });
-  assert.match(`${await order("accounts")}`, /already has 2 unfinished jobs/);
-  assert.deepEqual([await order("accounts"), await order("empty")], [undefined, undefined]);
+Deno.test("a queue becomes ordered only while all its unfinished jobs with keys have places", async () => {
+  const { client, pass } = commandNode({ leaf: () => {} }, { queues: QUEUES });
+  const order = (ordered: boolean) => client.queues.put("accounts", { perKey: { ordered } });
+  await client.submit("leaf", null, { ...ACCOUNT, delay: "1d" });
+  await client.submit("leaf", null, { queue: "accounts", delay: "1d" });
+  await order(false);
+  await order(true);
+  await order(false);
+  await client.submit("leaf", null, { ...ACCOUNT, id: "older", delay: "1h" });
+  const refusal = { status: 409, message: /job older has a key, but no place/ };
+  await assert.rejects(order(true), refusal);
+  await assert.rejects(client.queues.reset("accounts"), refusal);
+  assert.equal((await client.queues.get("accounts")).perKey.ordered, undefined);
   await pass("2h");
-  assert.match(only(await log(first.id)), /runs without a place in the order of its key/);
+  assert.equal((await order(true)).perKey.ordered, true);
+});
+
+Deno.test("a job that is older than the order takes a place, although its successor has the turn", async () => {
+  const events: string[] = [];
+  const { client, pass, world } = commandNode({
+    async main(ctx, name) {
+      await ctx.step("begin", () => void events.push(`${name} begins`));
+      await ctx.sleep("1m");
+      events.push(`${name} ends`);
+    },
+  });
+  const unique = { key: "u", onConflict: "queue-one" } as const;
+  await client.submit("main", "older", { ...ACCOUNT, unique });
+  await pass("1s");
+  // As a new configuration does it.
+  const settings = await world.jobs.queue("accounts");
+  await world.jobs.setQueue({ ...settings, perKey: { ...settings.perKey, ordered: true } });
+  await client.submit("main", "successor", { ...ACCOUNT, unique });
+  await client.submit("main", "other", ACCOUNT);
+  await pass("4m");
+  assert.deepEqual(events.slice(1), [
+    ...["other begins", "other ends", "older ends"],
+    ...["successor begins", "successor ends"],
+  ]);
 });
 
 for (const detachedAt of ["main", "middle"]) {
