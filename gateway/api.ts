@@ -160,7 +160,6 @@ function jobsRoutes(services: GatewayServices, parts: ApiParts): Route[] {
       pausesOf: pausesOf(services, clock),
       configuredOf: parts.configuredQueue,
       namespaces: parts.settings.namespaces,
-      node: services.node,
     }),
   ];
 }
@@ -181,12 +180,13 @@ function scheduleReader(schedules: ScheduleService, parts: ApiParts): SchedulePa
 }
 
 function defaultsOf(
-  { retention, retryOf, queueOf, optionsOf, settings }: ApiParts,
+  { retention, retryOf, declaredRetry, queueOf, optionsOf, settings }: ApiParts,
 ): JobDefaults {
   return {
     retention,
     inheritsPriority: settings.jobs.finishStartedFirst,
     retryOf,
+    declaredRetry,
     queueOf,
     optionsOf,
   };

@@ -55,7 +55,7 @@ export interface GatewayOptions {
   readonly settings: NodeSettings;
   /** The settings that a queue has without stored ones. */
   readonly configuredQueue: (name: string) => QueueState;
-  /** For warnings: unlike `retryOf`, it knows the handlers of other nodes and of workers. */
+  /** Unlike `retryOf`, it knows the handlers of other nodes and of workers. */
   readonly declaredRetry: DeclaredRetry;
   /** What webhooks may do. */
   readonly webhooks: WebhookRules;

@@ -133,3 +133,10 @@ export const FLOW_EDGES_MAX = 10_000;
 export const FLOW_JOB_KEPT_MIN_MS = 3 * 86_400_000;
 /** How long an upfront flow is kept at least after its end, ms, so that a repeated request finds it. */
 export const UPFRONT_KEPT_MS = 600_000;
+
+/** The job with the retention that it has in an ordinary flow. */
+export function keptForFlow<Job extends JobTemplate>(job: Job): Job {
+  const kept = (ms: number) => Math.max(ms, FLOW_JOB_KEPT_MIN_MS);
+  const { completedMs, failedMs } = job.retention;
+  return { ...job, retention: { completedMs: kept(completedMs), failedMs: kept(failedMs) } };
+}

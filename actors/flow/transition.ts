@@ -40,7 +40,7 @@ import type {
   NodeJob,
 } from "./messages.ts";
 import { aftermathOf } from "./resume.ts";
-import { FLOW_JOB_KEPT_MIN_MS } from "./spec.ts";
+import { keptForFlow } from "./spec.ts";
 import {
   type FlowState,
   hasEnded,
@@ -367,15 +367,12 @@ export class FlowTransition {
 
   /** A job is never older than its flow, whatever the clocks, so that it differs from one of an earlier flow. */
   #drafts(id: NodeJob["jobId"], spec: JobSpec): readonly Omit<Draft, "shard">[] {
-    const kept = (ms: number) => Math.max(ms, FLOW_JOB_KEPT_MIN_MS);
-    const { completedMs, failedMs } = spec.retention;
-    const retention = { completedMs: kept(completedMs), failedMs: kept(failedMs) };
     const nowMs = Math.max(this.context.nowMs, this.#state.createdAtMs);
     const { placeMs = spec.runAtMs, spec: { nodes, callback } } = this.#state;
     const place = this.settings.jobs.finishStartedFirst
       ? placeInFlow(placeMs, nodes.length + (callback === null ? 0 : 1))
       : undefined;
-    return draftsOfJob({ ...spec, retention, flowId: this.#id }, { id, nowMs, place });
+    return draftsOfJob({ ...keptForFlow(spec), flowId: this.#id }, { id, nowMs, place });
   }
 
   /** A first job of a scheduled flow, with deadlines that count from the fire; undefined for any other job. */

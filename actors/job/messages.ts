@@ -322,6 +322,8 @@ type JobOrder =
     readonly queue: string;
     /** The handlers that the flow's key may run; null: all. */
     readonly handlers: readonly string[] | null;
+    /** The node has parents, and lacks `existing`. The previous release neither sends nor reads this. */
+    readonly mustWait?: boolean;
   }
   /** That flow no longer holds it back. With `tellsKey`, the flow itself then tells the job's ordered key (order.T6). */
   | {

@@ -4,13 +4,16 @@
  * Intuition: such a job is an ordinary one, except that it has no due time while it is parked. Only a user who asks
  * for that very job to run now overrides its flows, and is warned.
  *
- * Invariant: upfront.J1. A parked job is due only when all its flows have released it, or one has done so early.
+ * Invariants: upfront.J1. A parked job is due only when all its flows have released it, or one has done so early.
+ * upfront.J2. A job that joins a flow with parents is parked, unless it is under way or is named with `existing`.
+ * One of `orrery/bullmq` stays as it is, as in BullMQ.
  * @module
  */
 import { isBeforeFirstStart, isBlockedBy } from "./blockers.ts";
 import { purgeIfPastRetention } from "./commands/purge.ts";
 import { dueAt, withBody, withTimes } from "./commands/respec.ts";
 import type { ReducerContext } from "../../runtime/actor/behaviour.ts";
+import { isOfBullmq } from "./bullmq.ts";
 import type { JobMessage } from "./messages.ts";
 import { withPassedPriority } from "./passed_priority.ts";
 import { isWaiting } from "./start.ts";
@@ -38,7 +41,7 @@ export const RUNS_WITHOUT_PARENTS = "the job runs without waiting for its parent
 /** `join-flow`: a flow has found its job's id in use. A job past its retention makes way. */
 export function joinFlow(
   job: JobState,
-  { flow, node, queue, handlers }: Extract<JobMessage, { kind: "join-flow" }>,
+  { flow, node, queue, handlers, mustWait }: Extract<JobMessage, { kind: "join-flow" }>,
   context: ReducerContext,
 ): JobStep {
   // A place may be that in an earlier flow with this id, so it proves no right to the job.
@@ -51,12 +54,27 @@ export function joinFlow(
   if (job.state === "completed" || isMember) return unchanged(job);
   const flows = job.upfront?.flows.filter(({ id }) => id !== flow) ?? [];
   if (flows.length >= FLOWS_OF_JOB_MAX) return refused(job, "it is in too many flows");
-  const upfront = { ...job.upfront, flows: [...flows, { id: flow, node, waits: true }] };
+  const parks = mustWait && !isOfBullmq(job.spec.metadata) && !isUnderWay(job);
+  const upfront = {
+    ...parks ? parking(job) : job.upfront,
+    flows: [...flows, { id: flow, node, waits: true }],
+  };
   const step = transitionTo(job, { upfront }, { nowMs: context.nowMs });
   if (isListedInAll(step.state) || !isListedInAll(job)) return step;
   const line = `${new Date(context.nowMs).toISOString()} this job is in so many flows that lists ` +
     `and bulk actions with the filter flowId won't find it under the flow ${flow} and later ones`;
   return { ...step, carries: { ...step.carries, lines: { stream: LOG_STREAM, texts: [line] } } };
+}
+
+/** Tells whether it is too late for the job to begin after further parents (upfront.J2). */
+export function isUnderWay(job: JobState): boolean {
+  return job.finishedAtMs === null && !isBeforeFirstStart(job);
+}
+
+/** The job's `upfront`, once its next attempt has to wait for all its flows. */
+export function parking({ upfront }: JobState): NonNullable<JobState["upfront"]> {
+  const { isEarly: _, ...rest } = upfront ?? { flows: [] };
+  return { ...rest, isParked: true };
 }
 
 /** Its latest flow is the first to lose its label. */

@@ -53,6 +53,7 @@ export function copyOf(job) {
   const copy = Object.fromEntries(
     Object.entries(job).filter(([name, value]) => COPIED.has(name) && value !== null),
   );
+  if (job.delivery === "at-most-once" && job.retry.attempts > 1) delete copy.retry;
   // Its payload is a list already, and must not become an item of another.
   if (hasList(job)) copy.collect = false;
   const expires = job.expires ?? spanUntil(job.expiresAt, job);

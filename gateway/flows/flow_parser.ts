@@ -11,10 +11,12 @@ import { cycleOf } from "../../actors/flow/graph.ts";
 import {
   type EdgePolicy,
   FLOW_EDGES_MAX,
+  FLOW_JOB_KEPT_MIN_MS,
   FLOW_NODES_MAX,
   type FlowEdge,
   type FlowJobPlan,
   type FlowPlan,
+  keptForFlow,
   UPFRONT_KEPT_MS,
 } from "../../actors/flow/spec.ts";
 import { actorId } from "../../runtime/ids.ts";
@@ -69,7 +71,7 @@ export class FlowParser {
       const message = "a custom id and an Idempotency-Key can't be used together";
       return invalid([{ path: "id", message }]);
     }
-    const broken = upfrontErrorsOf(checked.value);
+    const broken = [...upfrontErrorsOf(checked.value), ...retentionErrorsOf(checked.value)];
     if (broken.length > 0) return invalid(broken.slice(0, FIELD_ERRORS_MAX));
     const shape = shapeOf(jobs, onFailure);
     if (shape instanceof Problem) return shape;
@@ -129,13 +131,29 @@ function jobOf(
   const made = jobTemplate(request, defaults);
   if (made.ok) {
     return {
-      job: defaults.mayBeShown ? withOwnOptions(made.template, request, defaults) : made.template,
+      job: defaults.mayBeShown
+        ? withOwnOptions(made.template, request, { defaults, asShown: keptForFlow })
+        : made.template,
       runAtMs: request.runAt ?? null,
       delayMs: request.delay ?? 0,
     };
   }
   errors.push(...made.errors.map((error) => ({ ...error, path: `${path}${error.path}` })));
   return null;
+}
+
+const RETENTION_RULE = "must be at least three days in an ordinary flow, whose later jobs and " +
+  "retries read this job: remove it and purge the jobs when the flow has ended, or use an upfront flow";
+
+function retentionErrorsOf({ jobs, callback, upfront }: FlowRequest): FieldError[] {
+  const errorsOf = (job: FlowJobRequest | undefined, path: string) =>
+    Object.entries(job?.retention ?? {})
+      .filter(([, ms = Infinity]) => ms < FLOW_JOB_KEPT_MIN_MS)
+      .map(([end]) => ({ path: `${path}.retention.${end}`, message: RETENTION_RULE }));
+  return upfront ? [] : [
+    ...jobs.flatMap(({ job }, at) => errorsOf(job, `jobs[${at}].job`)),
+    ...errorsOf(callback, "callback"),
+  ];
 }
 
 /** The refusal of a flow that is too large to be looked at further; null when it is not. */

@@ -4,6 +4,7 @@
  * Not here: reading bodies (http/), what happens with the spec (service.ts).
  * @module
  */
+import { isOfBullmq } from "../../actors/job/bullmq.ts";
 import { type JobSpec, type JobTemplate, QUEUE_DEFAULT } from "../../actors/job/spec.ts";
 import { RETRY_DEFAULT, RETRY_RULES, type RetryPolicy } from "../../actors/job/spec.ts";
 import {
@@ -13,7 +14,12 @@ import {
 } from "../../actors/job/collect/option_table.ts";
 import { variantOf } from "../../actors/job/collect/variant_driver.ts";
 import type { DefaultOptions } from "../../actors/job/default_options.ts";
-import { asksForRetries, jobPolicy } from "../../actors/job/retry_policy.ts";
+import {
+  asksForRetries,
+  handlerPolicy,
+  jobPolicy,
+  type JobRules,
+} from "../../actors/job/retry_policy.ts";
 import type { DedupRule } from "../../actors/unique/spec.ts";
 import { z } from "../../deps.ts";
 import { parseExact } from "../../runtime/json/numbers.ts";
@@ -23,6 +29,7 @@ import { invalid, type Problem } from "../http/problem.ts";
 import { SHARED_KEY_CHARS_MAX } from "../limits.ts";
 import { exceedsBytes, utf8Bytes } from "../../runtime/json/text.ts";
 import type { Principal } from "../../services/access/permissions.ts";
+import type { DeclaredRetry } from "../../services/declarations/declarations.ts";
 import { standInError } from "../observe/stand_ins.ts";
 import { scheduleTimingSchema } from "../schedules/schedule_timing.ts";
 import { check, type Checked, type FieldError, given, refused } from "../schemas/validate.ts";
@@ -31,7 +38,7 @@ import { jobOptionsShape, namedTexts, withDefaults } from "./job_options.ts";
 import { collectOf, NO_CANCEL_AFTER_RULE } from "./collect_request.ts";
 import { checkRerun, rerunShape } from "./rerun_request.ts";
 import { checkSignal, signalOption } from "./signal_request.ts";
-import { inheritingByDefault, isOfBullmq } from "./inherited_retry.ts";
+import { inheritingByDefault } from "./inherited_retry.ts";
 
 /** Said of both. */
 export const EITHER_TIME_RULE = "runAt and delay can't be used together";
@@ -245,6 +252,8 @@ export interface JobDefaults {
   readonly retryOf: (name: string) => RetryPolicy | undefined;
   /** `jobs.finishStartedFirst`: the later jobs of a workflow or flow follow its priority. */
   readonly inheritsPriority?: boolean;
+  /** The rules that a waiting job of this handler shows, also if only other nodes or workers have it. */
+  readonly declaredRetry?: DeclaredRetry | undefined;
   /** The queue that the handler declares, for a submitter with these namespaces; absent: none declares one. */
   readonly queueOf?: QueueOf | undefined;
   /** The other options that the handler declares; absent: none declares any. */
@@ -328,7 +337,7 @@ export function jobSpec(request: JobRequest, context: SpecContext): SpecResult {
   return { ok: true, spec: request.keyInherited ? { ...spec, keyOrigin: "submitter" } : spec };
 }
 
-/** A job is shown with its delivery and all retry rules, also if it never gets a retry, and may be sent back so. */
+/** A schedule's job is shown with its delivery and all retry rules, also if it has named none, and may be sent back so. */
 export function isCopy({ delivery, retry }: JobTemplateRequest): boolean {
   return delivery !== undefined && RETRY_RULES.every((rule) => retry?.[rule] !== undefined);
 }
@@ -351,8 +360,10 @@ export function jobTemplate(own: JobTemplateRequest, defaults: JobDefaults): Tem
   }
   const standard = defaults.retryOf(request.name) ?? RETRY_DEFAULT;
   const rules = own.retry && inheritingByDefault(own.retry, own.metadata);
-  const retry = rules === undefined ? standard : jobPolicy(rules, standard);
-  if (request.delivery === "at-most-once" && asksForRetries(retry) && !isCopy(own)) { // (job.DD1)
+  const hasNoOwn = rules === undefined ||
+    request.delivery === "at-most-once" && areHandlersRules(rules, request.name, defaults);
+  const retry = hasNoOwn ? standard : jobPolicy(rules, standard);
+  if (request.delivery === "at-most-once" && asksForRetries(retry)) { // (job.DD1)
     const who = own.delivery === undefined ? request.name : "this job";
     return refused(
       "retry",
@@ -394,6 +405,17 @@ export function jobTemplate(own: JobTemplateRequest, defaults: JobDefaults): Tem
   };
   const isVaried = template.collect && namesSeparatingOption(own);
   return { ok: true, template: isVaried ? withVariant(template, defaults) : template };
+}
+
+/** Tells whether these are exactly the rules that the job has without them, so that they ask for nothing. */
+function areHandlersRules(
+  rules: JobRules,
+  name: string,
+  { declaredRetry, caller }: JobDefaults,
+): boolean {
+  const declared = declaredRetry?.(name, caller?.namespaces ?? null);
+  const policy = declared && handlerPolicy(declared);
+  return policy !== undefined && jobPolicy(rules, policy) === policy;
 }
 
 /** The item, marked with how its options depart from those that it would have without any. */

@@ -24,14 +24,19 @@ const FIELDS = {
   maxPostponements: "maxPostponements",
 } as const satisfies Record<Exclude<DefaultOptionName, "collect">, keyof JobTemplate>;
 
-/** `job`, which `request` has made, with its `ownOptions`. */
+/** `made`, which comes from `request`, with its `ownOptions`. `asShown`: how a job is kept and shown, if not as it was made. */
 export function withOwnOptions(
-  job: JobTemplate,
+  made: JobTemplate,
   request: JobTemplateRequest,
-  defaults: JobDefaults,
+  { defaults, asShown = (job) => job }: {
+    readonly defaults: JobDefaults;
+    readonly asShown?: (job: JobTemplate) => JobTemplate;
+  },
 ): JobTemplate {
+  const job = asShown(made);
   // A schedule that was shown and is sent back has its handler's values too.
-  const plain = isCopy(request) ? withOnly({}, job, defaults) : undefined;
+  const ofHandler = isCopy(request) ? withOnly({}, job, defaults) : undefined;
+  const plain = ofHandler && asShown(ofHandler);
   const isOwn = ([name, field]: [string, keyof JobTemplate]) =>
     name === "delivery" && job.delivery === "at-least-once"
       ? job.hasOwnDelivery

@@ -132,7 +132,7 @@ export class ScheduleParser {
     const defaults = { ...this.options.defaults, caller };
     const made = scheduleSpec({ timing, job }, defaults);
     if (!made.ok) return templateProblem(under(at.job, made.errors));
-    const spec = { ...made.spec, job: withOwnOptions(made.spec.job, job, defaults) };
+    const spec = { ...made.spec, job: withOwnOptions(made.spec.job, job, { defaults }) };
     return this.#checked({ id, spec, at: at.timing });
   }
 

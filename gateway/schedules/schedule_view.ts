@@ -20,7 +20,12 @@ import {
   timeZone,
   zoneCaution,
 } from "../../actors/schedule/recurrence/zone.ts";
-import { type FlowJobPlan, type FlowPlan, jobsOfPlan } from "../../actors/flow/spec.ts";
+import {
+  type FlowJobPlan,
+  type FlowPlan,
+  jobsOfPlan,
+  keptForFlow,
+} from "../../actors/flow/spec.ts";
 import { namedRun } from "../../actors/schedule/run/run.ts";
 import {
   countsFailures,
@@ -66,7 +71,8 @@ function flowText({ nodes, onFailure, callback }: FlowPlan): string {
       expires: job.expiry && "atMs" in job.expiry ? iso(job.expiry.atMs) : null,
     };
     const more = JSON.stringify(given(time)).slice(1, -1);
-    return more === "" ? templateText(job) : `${templateText(job).slice(0, -1)},${more}}`;
+    const text = templateText(keptForFlow(job));
+    return more === "" ? text : `${text.slice(0, -1)},${more}}`;
   };
   const jobs = nodes.map((node) => {
     const dependsOn = node.edges.map(({ parent, policy }) => ({

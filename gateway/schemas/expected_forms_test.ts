@@ -27,7 +27,13 @@ const PLACES: readonly Place[] = [
   ...fieldsOf("POST /schedule", { every: "1h", job: JOB }, ["daily", "misfire", "exclude"]),
   ...fieldsOf("POST /schedule", { cron: "0 2 * * *", job: JOB }, ["dst"]),
   ...fieldsOf("POST /schedule", JOB, OPTIONS, (job) => ({ every: "1h", job })),
-  ...fieldsOf("POST /flow", JOB, OPTIONS, (job) => ({ jobs: [{ job }] })),
+  // Only an upfront flow takes every retention.
+  ...fieldsOf(
+    "POST /flow",
+    JOB,
+    OPTIONS,
+    (job) => ({ upfront: true, jobs: [{ jobId: "a", job }] }),
+  ),
   ...fieldsOf("POST /flow", { jobs: [{ job: JOB }] }, ["callback"]),
   ["POST /flow", (item) => ({ jobs: [item] })],
   ...fieldsOf("PUT /queue/a", {}, ["rate", "perKey", "keys"]),

@@ -5,11 +5,9 @@
  * written it can tell, so the answer says it. A request that says nothing of the kind costs a few looks.
  * @module
  */
-import { FLOW_JOB_KEPT_MIN_MS } from "../../actors/flow/spec.ts";
 import { droppedRules, type RetryRules } from "../../actors/job/retry_policy.ts";
 import type { JobSpec } from "../../actors/job/spec.ts";
 import {
-  parseDuration,
   RETENTION_UNIT,
   retryMaxWarnings,
   spanWarnings,
@@ -146,27 +144,12 @@ export function scheduleWarnings(schedule: unknown, sender: Sender): readonly st
 
 /** About the jobs of a flow; the first {@link FIELD_ERRORS_MAX}. */
 export function flowWarnings(flow: unknown, sender: Sender, at = ""): readonly string[] {
-  const { jobs, callback, upfront } = flow as {
+  const { jobs, callback } = flow as {
     readonly jobs: readonly { readonly job: Asked }[];
     readonly callback?: Asked;
-    readonly upfront?: unknown;
   };
   const told = jobs.flatMap(({ job }, index) =>
     jobWarnings(job, sender, `${at}jobs[${index}].job.`)
   );
-  const isRaised = !upfront && [callback, ...jobs.map(({ job }) => job)].some(isBrieflyKept);
-  return [
-    ...isRaised ? [KEPT_LONGER] : NONE,
-    ...told,
-    ...jobWarnings(callback, sender, `${at}callback.`),
-  ].slice(0, FIELD_ERRORS_MAX);
-}
-
-const KEPT_LONGER =
-  "retention: the jobs of an ordinary flow are kept for at least three days. To " +
-  "delete them sooner, purge them when the flow has ended, or use an upfront flow";
-
-function isBrieflyKept(job: Asked | undefined): boolean {
-  return [job?.retention?.completed, job?.retention?.failed]
-    .some((span) => (parseDuration(span) ?? Infinity) < FLOW_JOB_KEPT_MIN_MS);
+  return [...told, ...jobWarnings(callback, sender, `${at}callback.`)].slice(0, FIELD_ERRORS_MAX);
 }

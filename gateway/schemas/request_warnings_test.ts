@@ -79,17 +79,15 @@ Deno.test("schedules, their previews and flows tell it of their jobs", async () 
   assert.match(zone, /^timezone: /);
   assert.deepEqual(others, told);
   assert.equal("warnings" in (await ask("GET /schedule/a")).json, false);
-  const kept = "retention: the jobs of an ordinary flow are kept for at least three days. To " +
-    "delete them sooner, purge them when the flow has ended, or use an upfront flow";
-  const jobs = [{ job: PLAIN }, { key: "b", job: JOB }];
+  const jobs = [{ job: { name: "mail" } }, { key: "b", job: { name: "mail", timeout: 30 } }];
   const flow = await ask("POST /flow", { body: { jobs, callback: { name: "x", timeout: 30 } } });
   assert.deepEqual(flowResponseSchema.parse(flow.json).warnings, [
-    kept,
-    ...[`jobs[1].job.${SECONDS}`, `jobs[1].job.${DAYS}`, `callback.${SECONDS}`],
+    `jobs[1].job.${SECONDS}`,
+    `callback.${SECONDS}`,
   ]);
   const ofFlow = await ask("PUT /schedule/f", { body: { every: "1h", flow: { jobs } } });
   const { warnings = [] } = scheduleResponseSchema.parse(ofFlow.json);
-  assert.deepEqual(warnings, [kept, `flow.jobs[1].job.${SECONDS}`, `flow.jobs[1].job.${DAYS}`]);
+  assert.deepEqual(warnings, [`flow.jobs[1].job.${SECONDS}`]);
 });
 
 Deno.test("delays in seconds, and a number of attempts in retry.max, are told too", () => {

@@ -53,7 +53,6 @@ const LIST_READ_MAX = 10;
 
 /** Jobs of an earlier flow that are looked at before its id is used again. */
 const EARLIER_JOBS_MAX = 100;
-const IN_OTHER_QUEUE = "choose another jobId, because a job in another queue has this one";
 
 /** What the service needs of the node. */
 export interface FlowServiceDeps extends FirstPlacesDeps {
@@ -83,17 +82,18 @@ class Flows implements FlowService {
 
   async create(plan: FlowPlan, naming: Naming): Promise<FlowCreation> {
     const confirm = this.deps.system.beginReads?.();
-    const ofIds = await checkJobIds(this.#indexes, plan, this.deps.clock.wallMs());
+    const readers = { indexes: this.#indexes, system: this.deps.system };
+    const ofIds = await checkJobIds(readers, plan, this.deps.clock.wallMs());
     const exists = async () => {
       const id = namedId(naming);
       return id !== undefined && await this.get(id) !== undefined;
     };
-    const [taken] = ofIds.taken;
+    const { taken } = ofIds;
     // The repetition of a request is answered by what its first try has done.
     const mayBeDeleted = naming.kind !== "generated" && naming.mayBeDeleted;
     if (taken !== undefined && !mayBeDeleted && !await exists()) {
       await confirm?.(); // (submit.U6)
-      return { kind: "taken", id: taken, why: IN_OTHER_QUEUE };
+      return { kind: "taken", ...taken };
     }
     const outcome = await createWithinQuota(this.deps.quotas, {
       jobs: jobsOfPlan(plan).map(({ job }) => job),

@@ -3,53 +3,73 @@
  * @module
  */
 import type { FlowPlan } from "../../actors/flow/spec.ts";
+import { isBlockedBy } from "../../actors/job/blockers.ts";
+import { isOfBullmq } from "../../actors/job/bullmq.ts";
 import { label, queueOfTally } from "../../actors/job/codec.ts";
-import { waitLabel } from "../../actors/job/stored/wait_labels.ts";
+import { ownJob } from "../../actors/job/ownership.ts";
+import { isUnderWay } from "../../actors/job/upfront.ts";
+import type { ActorId } from "../../runtime/ids.ts";
 import { LABELS_MAX } from "../../runtime/limits.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { readEach } from "../jobs/read_each.ts";
 
 const NAMED_MAX = 10;
-const UNFINISHED = (["scheduled", "pending", "running", "retrying"] as const).map(label.state);
+const IN_OTHER_QUEUE = "choose another jobId, because a job in another queue has this one";
+const UNDER_WAY = "wait until this job has ended, or choose another jobId, because the job " +
+  "has started, and so can't wait for its parents in this flow";
 
-/** `taken`: the ids of jobs in other queues. Rejects with `Fault`. */
-export async function checkJobIds(
-  system: Pick<ActorSystem, "readAll">,
-  { nodes, jobIds = [] }: FlowPlan,
-  nowMs: number,
-): Promise<{ readonly taken: readonly string[]; readonly warnings: readonly string[] }> {
-  const byId = new Map(jobIds.map((id, at) => [id, nodes[at]!]));
-  const taken: string[] = [];
-  const free: string[] = [];
-  const unlisted: string[] = [];
-  for await (const { id, index } of readEach(system, jobIds, { indexOnly: true })) {
-    if ((index.expireAtMs ?? Infinity) <= nowMs) continue;
-    const { job, edges, isExisting } = byId.get(id)!;
-    const isFree = UNFINISHED.some((one) => index.labels.includes(one)) &&
-      !index.labels.includes(waitLabel("flow"));
-    if (queueOfTally(index.tally) !== job.queue) taken.push(id);
-    else if (isFree && edges.length > 0 && !isExisting) free.push(id);
-    const joins = taken.at(-1) !== id && !index.labels.includes(label.state("completed"));
-    if (joins && index.labels.length >= LABELS_MAX) unlisted.push(id);
-  }
-  const warnings = [
-    ...naming(
-      free,
-      (ids) =>
-        `these jobs exist already, and don't wait for their parents in this flow: ${ids}. To make ` +
-        "their next attempts wait, amend them with awaitParents: true",
-    ),
-    ...naming(
-      unlisted,
-      (ids) =>
-        "these jobs are in so many flows that lists and bulk actions with the filter flowId won't " +
-        `find them under this one: ${ids}. They run as planned, and the flow itself shows them`,
-    ),
-  ];
-  return { taken, warnings };
+/** A job for which the flow is refused. */
+interface TakenId {
+  readonly id: string;
+  readonly why: string;
 }
 
-function naming(ids: readonly string[], textOf: (ids: string) => string): string[] {
-  const more = ids.length > NAMED_MAX ? " and others" : "";
-  return ids.length === 0 ? [] : [textOf(ids.slice(0, NAMED_MAX).join(", ") + more)];
+type Reader = Pick<ActorSystem, "readAll">;
+
+/** `indexes` need not read more than those. Rejects with `Fault`. */
+export async function checkJobIds(
+  { indexes, system }: { readonly indexes: Reader; readonly system: Reader },
+  { nodes, jobIds = [] }: FlowPlan,
+  nowMs: number,
+): Promise<{ readonly taken?: TakenId | undefined; readonly warnings: readonly string[] }> {
+  const byId = new Map(jobIds.map((id, at) => [id, nodes[at]!]));
+  const completed = new Set<ActorId>();
+  const joining: ActorId[] = [];
+  const unlisted: ActorId[] = [];
+  for await (const { id, index } of readEach(indexes, jobIds, { indexOnly: true })) {
+    if ((index.expireAtMs ?? Infinity) <= nowMs) continue;
+    if (queueOfTally(index.tally) !== byId.get(id)!.job.queue) {
+      return { taken: { id, why: IN_OTHER_QUEUE }, warnings: [] };
+    }
+    if (index.labels.includes(label.state("completed"))) completed.add(id);
+    else joining.push(id);
+    if (!completed.has(id) && index.labels.length >= LABELS_MAX) unlisted.push(id);
+  }
+  // With `existing`, a running job gives itself parents, and then asks to wait for them.
+  const mustWait = joining.filter((id) => {
+    const { edges, isExisting } = byId.get(id)!;
+    return !isExisting && edges.some(({ parent }) => !completed.has(jobIds[parent]!));
+  });
+  return { taken: await firstUnderWay(system, mustWait), warnings: unlistedWarnings(unlisted) };
+}
+
+/** (upfront.J2) */
+async function firstUnderWay(
+  system: Reader,
+  ids: readonly ActorId[],
+): Promise<TakenId | undefined> {
+  for await (const stored of readEach(system, ids)) {
+    const job = ownJob(stored, {});
+    if (job === undefined || isOfBullmq(job.spec.metadata) || isBlockedBy(job, "parents")) continue;
+    if (isUnderWay(job)) return { id: stored.id, why: UNDER_WAY };
+  }
+  return undefined;
+}
+
+function unlistedWarnings(ids: readonly string[]): string[] {
+  const named = ids.slice(0, NAMED_MAX).join(", ") + (ids.length > NAMED_MAX ? " and others" : "");
+  return ids.length === 0 ? [] : [
+    "these jobs are in so many flows that lists and bulk actions with the filter flowId won't " +
+    `find them under this one: ${named}. They run as planned, and the flow itself shows them`,
+  ];
 }

@@ -5,6 +5,7 @@
  * API adds is left out. A job that has begun is no request: it would do its work twice.
  * @module
  */
+import { FLOW_JOB_KEPT_MIN_MS } from "../../actors/flow/spec.ts";
 import type { Document } from "../../sdk/typescript/client.ts";
 import type * as api from "../../sdk/typescript/client/api_types.ts";
 
@@ -98,7 +99,7 @@ export function jobRequestOf(job: Document): Document | string {
   const isList = (job["collected"] ?? job["collect"]) !== undefined &&
     Array.isArray(job["payload"]);
   return {
-    ...Object.fromEntries(copied.map((name) => [name, job[name]])),
+    ...withoutIdleRetry(Object.fromEntries(copied.map((name) => [name, job[name]]))),
     ...withUnits(job),
     // Its payload is a list already, and must not become an item of another.
     ...(isList && { collect: false }),
@@ -152,8 +153,8 @@ export function scheduleRequestOf(schedule: Document): Document {
     ...(flow !== undefined && {
       flow: {
         ...flow,
-        jobs: flow.jobs.map((node) => ({ ...node, job: jobWithUnits(node.job) })),
-        ...(flow.callback !== undefined && { callback: jobWithUnits(flow.callback) }),
+        jobs: flow.jobs.map((node) => ({ ...node, job: jobOfFlow(node.job) })),
+        ...(flow.callback !== undefined && { callback: jobOfFlow(flow.callback) }),
       },
     }),
   };
@@ -165,7 +166,21 @@ interface FlowDocument extends Document {
 }
 
 function jobWithUnits({ timeout, ...job }: Document): Document {
-  return { ...job, ...withUnits({ ...job, timeout }) };
+  return withoutIdleRetry({ ...job, ...withUnits({ ...job, timeout }) });
+}
+
+/** Exports of 0.10.0 show the retention that was asked for, also where a flow keeps its jobs longer. */
+function jobOfFlow(job: Document): Document {
+  const kept = Object.entries(job["retention"] as Record<string, number>)
+    .map(([end, ms]) => [end, Math.max(ms, FLOW_JOB_KEPT_MIN_MS)]);
+  return jobWithUnits({ ...job, retention: Object.fromEntries(kept) });
+}
+
+/** An at-most-once job shows retry rules that it never uses, and a request for them is refused (job.DD1). */
+function withoutIdleRetry(job: Document): Document {
+  const { retry, ...others } = job;
+  const isIdle = job["delivery"] === "at-most-once" && (retry as Document)?.["attempts"] !== 1;
+  return isIdle ? others : job;
 }
 
 /** The API tells spans in milliseconds, and warns of short ones that have no unit. */

@@ -43,7 +43,7 @@ export function removalNode(config: Record<string, unknown> = {}) {
   return {
     ...node,
     ran,
-    async flow(id: string, jobs: ReturnType<typeof job>[]) {
+    async flow(id: string, jobs: (ReturnType<typeof job> & { existing?: boolean })[]) {
       await client.flows.submit({ id, upfront: true, jobs });
       await node.pass("1s");
     },

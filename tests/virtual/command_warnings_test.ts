@@ -117,19 +117,6 @@ Deno.test("a key that may not read is told that a retry revives cancelled jobs",
   assert.match(String(warnings), /includes cancelled jobs.*not due yet/);
 });
 
-Deno.test("an upfront flow warns of an existing job that it can't hold back", async () => {
-  const { client, flow } = removalNode();
-  await flow("earlier", CHAIN);
-  for (const id of ["free", "root", "meant"]) await client.submit("work", null, { id, ...LATER });
-  const jobs = [
-    job("root"),
-    ...["free", "ship", "charge"].map((id) => job(id, ["root"])),
-    { ...job("meant", ["root"]), existing: true },
-  ];
-  const { warnings } = await client.flows.submit({ upfront: true, jobs });
-  assert.match(String(warnings), /^these jobs exist already, [^:]*: free\. .*awaitParents: true$/);
-});
-
 Deno.test("the retry of a flow warns of a compensation that has completed", async () => {
   for (const name of ["work", "broken"]) {
     const { client, pass } = removalNode();
@@ -143,26 +130,5 @@ Deno.test("the retry of a flow warns of a compensation that has completed", asyn
     await pass("1s");
     const { warnings = [] } = await client.flows.retry("f");
     assert.match(warnings.join(), name === "work" ? /^the compensation refund .*taken back/ : /^$/);
-  }
-});
-
-Deno.test("an ordinary flow warns of a retention that it can't keep to, also in a schedule", async () => {
-  const { client } = removalNode();
-  for (
-    const [retention, warns] of [[{ completed: 0 }, true], [{ failed: "1d" }, true], [{
-      completed: "3d",
-    }, false]] as const
-  ) {
-    const jobs = [{ job: { name: "work", retention } }];
-    const answers = [
-      await client.flows.submit({ jobs }),
-      await client.schedules.put("s", { every: "1d", flow: { jobs } }),
-      await client.flows.submit({ upfront: true, jobs: [job("a", [], { retention })] }),
-    ];
-    assert.deepEqual(answers.map(({ warnings }) => /three days/.test(String(warnings))), [
-      warns,
-      warns,
-      false,
-    ]);
   }
 });

@@ -1,10 +1,10 @@
 /** Every place that describes jobs takes every option of the schema (gateway.JO1), and handlers' defaults. */
 import assert from "node:assert/strict";
+import { jobRequestOf, scheduleRequestOf } from "../../services/import/exported.ts";
 import { sources } from "../../config/brokers.ts";
 import { jobOptionsShape } from "../../gateway/jobs/job_options.ts";
 import type { JobDefinition, JobOptions } from "../../mod.ts";
 import type { AnyHandlers, Client, Job } from "../../sdk/typescript/client.ts";
-import { jobRequestOf } from "../../services/import/exported.ts";
 import { JOB_FIELD_OPTIONS } from "../../services/import/job_fields.ts";
 import { createTestNode } from "../../testing.ts";
 import { only, protocolNode } from "../support/protocol_node.ts";
@@ -329,4 +329,16 @@ Deno.test("an at-most-once job can be sent back with the rules that it shows", a
   const { id } = await ask<Job>("POST /job", once);
   const { retry } = await ask<Job>(`GET /job/${id}`);
   assert.equal((await ask<Job>("POST /job", { ...once, retry })).delivery, "at-most-once");
+  const job = { ...once, retry: { ...retry, attempts: 5 } };
+  await assert.rejects(ask("POST /job", job), /never retried/);
+  await assert.rejects(ask("PUT /schedule/s", { every: "1h", job }), /never retried/);
+  await assert.rejects(ask("POST /flow", { jobs: [{ job }] }), /never retried/);
+  // An export may have the rules of another installation's handler.
+  const exported = { ...await ask<Job>(`GET /job/${id}`), ...job, id: "b", state: "pending" };
+  await ask("POST /job", jobRequestOf(exported));
+  const shown = await ask<{ job: object }>("PUT /schedule/s", { every: "1h", job: once });
+  await ask(
+    "PUT /schedule/s",
+    scheduleRequestOf({ ...shown, job: { ...shown.job, ...job }, id: undefined }),
+  );
 });

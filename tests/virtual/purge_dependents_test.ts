@@ -257,7 +257,7 @@ Deno.test("a retention of 0 stops neither an early start, nor a job that was fre
   await flow("f", [
     job("charge", [], { ...BROKEN, retention: { failed: 0 } }),
     job("alarm", [early]),
-    job("free", ["charge"]),
+    { ...job("free", ["charge"]), existing: true },
   ]);
   await pass("2h");
   assert.deepEqual(ran, ["alarm", "free"]);
@@ -321,7 +321,7 @@ Deno.test("a sleeping job that is to wait for new parents is a dependent, with i
   const { client, pass, flow, apply, ran } = removalNode();
   const order = await client.submit("order", null, { id: "order" });
   await pass("1s");
-  await flow("f", [job("check", [], BROKEN), job("order", ["check"])]);
+  await flow("f", [job("check", [], BROKEN), { ...job("order", ["check"]), existing: true }]);
   await order.amend({ awaitParents: true });
   const { cancels, undos } = await apply("purge", { all: true });
   assert.deepEqual([cancels, undos.length, ran], [["order"], 1, ["refund"]]);

@@ -36,7 +36,7 @@ const SENT: Json = {
   keepPlace: true,
   keyInherited: true,
   retry: {
-    attempts: 9,
+    attempts: 1,
     backoff: "fixed",
     base: 4_000,
     factor: 3,

@@ -81,7 +81,7 @@ export class UpfrontDriver {
     { spec: { nodes, jobIds }, createdAtMs }: FlowState,
     { id, node }: { readonly id: string; readonly node: number },
   ): Promise<NodeReport | "taken" | undefined> {
-    const [{ job: planned }, jobId] = [nodes[node]!, jobIds![node]!];
+    const [{ job: planned, edges }, jobId] = [nodes[node]!, jobIds![node]!];
     const place = { node, waits: true };
     for (let tries = 0; tries < CREATE_TRIES_MAX; tries++) {
       const nowMs = Math.max(this.clock.wallMs(), createdAtMs);
@@ -100,6 +100,7 @@ export class UpfrontDriver {
         node,
         queue: spec.queue,
         handlers: spec.limits?.handlers ?? null,
+        mustWait: edges.length > 0 && !planned.forgotten,
       });
       const job = joined && decodeJob(joined.snapshot);
       if (joined && job && !job.purged) {

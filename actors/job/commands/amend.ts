@@ -9,6 +9,7 @@ import type { JobAmendment } from "../spec.ts";
 import { type JobState, LOG_STREAM } from "../state.ts";
 import { type CommandContext, type JobStep, refused, transitionTo } from "../step.ts";
 import { isChildId } from "../submitting/child_ids.ts";
+import { parking } from "../upfront.ts";
 import { withBody } from "./respec.ts";
 
 export function amend(
@@ -20,8 +21,6 @@ export function amend(
   if (parks && job.upfront === undefined) return refused(job, "the job is in no upfront flow");
   const why = whyNotReplaced(job.spec, payload);
   if (why !== undefined) return refused(job, why);
-  const { isEarly: _, ...upfront } = job.upfront ?? { flows: [] };
-  const parking = parks && { upfront: { ...upfront, isParked: true as const } };
   const spec = { ...job.spec, payload, retention: { ...job.spec.retention, ...retention } };
   const isShorter = spec.retention.completedMs < job.spec.retention.completedMs ||
     spec.retention.failedMs < job.spec.retention.failedMs;
@@ -32,7 +31,10 @@ export function amend(
       "its retention can't be shortened, because the flow or job that created it may need it: purge it instead",
     );
   }
-  const changed = transitionTo({ ...job, spec }, { ...patch, ...parking }, { nowMs });
+  const changed = transitionTo({ ...job, spec }, {
+    ...patch,
+    ...(parks && { upfront: parking(job) }),
+  }, { nowMs });
   const step = payload === job.spec.payload && !retention ? changed : withBody(changed);
   if (log.length === 0) return step;
   const time = new Date(nowMs).toISOString();

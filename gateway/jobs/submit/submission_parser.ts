@@ -96,6 +96,7 @@ export class SubmissionParser {
       nowMs,
       retention: this.defaults.retention,
       retryOf: this.defaults.retryOf,
+      declaredRetry: this.defaults.declaredRetry,
       valueBytesMax: this.defaults.valueBytesMax,
       queueOf: this.defaults.queueOf,
       optionsOf: this.defaults.optionsOf,
