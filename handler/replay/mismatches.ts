@@ -62,6 +62,16 @@ export function addedKey(stored: Use): ReplayMismatchError {
   );
 }
 
+export function changedKeys(work: Pick<Use, "kind" | "name">, stored: Use): ReplayMismatchError {
+  return new ReplayMismatchError(
+    `${MISFIT} it would go on with a new key, in ${titleOf(work)}, without having come to ` +
+      `${titleOf(stored)} or any other stored key, so their work may be done again. Restore the ` +
+      "job's keys and put the change behind ctx.patched, or accept the change. If the code is the " +
+      "same, read the loop's items in a step",
+    changeOf(stored),
+  );
+}
+
 /** `next` followed the error of the step `failed`. */
 export function otherWay(failed: Use, next: Use): ReplayMismatchError {
   return new ReplayMismatchError(

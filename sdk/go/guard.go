@@ -98,7 +98,30 @@ func (a *attempt) obstacleTo(work use) *mismatch {
 			return passedOver(e.use, work)
 		}
 	}
+	// Only a trial objects: a loop over a map may rightly begin with another item.
+	if a.isTrial && !maySkip {
+		return g.missedLoop(work)
+	}
 	return nil
+}
+
+// missedLoop returns the mismatch of a loop that begins with a new key, before it has reached any of its entries.
+func (g *replayGuard) missedLoop(work use) *mismatch {
+	if work.key == "" || slices.ContainsFunc(g.entries, func(e *entry) bool { return e.key == work.key }) {
+		return nil
+	}
+	loop := slices.DeleteFunc(slices.Clone(g.entries), func(e *entry) bool { return e.key == "" })
+	isOther := func(e *entry) bool { return e.change() != work.change() }
+	if named := slices.DeleteFunc(slices.Clone(loop), isOther); len(named) > 0 {
+		loop = named
+	}
+	first := slices.IndexFunc(loop, (*entry).isMissing)
+	if first < 0 || slices.ContainsFunc(loop, func(e *entry) bool { return e.isReached }) {
+		return nil
+	}
+	return &mismatch{change: loop[first].change(), message: fmt.Sprintf("%sthe handler %s, with a new key, without having reached %v "+
+		"or any other stored key, so their work may be done again. Restore the job's keys and put the change under orrery.Patched. "+
+		"If the keys are the same, sort the loop's items", doesNotFit, doing(work), loop[first])}
 }
 
 // passedOver returns the mismatch of a handler that comes to work before the stored use.

@@ -165,8 +165,12 @@ class ReplayGuard:
         attempt, (entry, failed) = self._attempt, blocker
         if seconds := self.patience.seconds_left(entry.change, PATIENCE_SECONDS):
             return seconds
-        is_keyed = failed is None and self._has_key_now(entry)
-        message = _keyed_message(entry) if is_keyed else _mismatch_message(work, entry, failed)
+        if failed is None and self._has_key_now(entry):
+            message = _keyed_message(entry)
+        elif self._first_missing(work) is None:
+            message = _new_key_message(work, entry)
+        else:
+            message = _mismatch_message(work, entry, failed)
         attempt.mismatch(message, entry.change, work.thrown)
         return 0
 
@@ -180,8 +184,20 @@ class ReplayGuard:
         attempt = self._attempt
         if attempt.stop_report is not None or attempt.leaving is not None or attempt.is_over:
             return None
-        missing = self._first_missing(work)
-        return None if missing is None or self._replaces_accepted(work, missing[0]) else missing
+        if (missing := self._first_missing(work)) is not None:
+            return None if self._replaces_accepted(work, missing[0]) else missing
+        # Only a trial objects: a loop over a set may rightly begin with another item.
+        entry = self._first_of_missed_loop(work) if attempt.is_trial else None
+        return None if entry is None else (entry, None)
+
+    def _first_of_missed_loop(self, work: Work) -> Entry | None:
+        """A stored entry of a loop that begins with a new key, before it has reached any."""
+        keyed = [one for one in self._entries if key_of(one.name) is not None]
+        new_keys = set(work.keys) - {key_of(one.name) for one in keyed} - {None}
+        loop = [one for one in keyed if one.change in work.changes] or keyed
+        if not new_keys or self._attempt.checkpoints.may_skip or self._reached.intersection(loop):
+            return None
+        return next((one for one in loop if one in self._unreached), None)
 
     def _replaces_accepted(self, work: Work, missing: Entry) -> bool:
         """Each accepted change lets one name go ahead of the entries that follow it."""
@@ -279,6 +295,15 @@ def _keyed_message(entry: Entry) -> str:
         f"the replay doesn't fit this job's history: {title_of(*entry[:2])} is stored without a"
         " key, but now has one, so its work would be done again. Put the key behind ctx.patched."
         f" Accept the change only if that work may be repeated. See {HELD_WORKFLOWS_PAGE}"
+    )
+
+
+def _new_key_message(work: Work, entry: Entry) -> str:
+    return (
+        f"the replay is about to {work.title} with a new key, but has not reached"
+        f" {title_of(*entry[:2])} or any other stored key, so their work may be done again. Restore"
+        " the job's keys and put the change behind ctx.patched. If the keys are the same, sort the"
+        " loop's items"
     )
 
 
