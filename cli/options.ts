@@ -78,6 +78,8 @@ export const OPTIONS = {
   "python": flag("write a handler for orrery-worker, and its test, in Python"),
   "retry-inherit": flag("take the retry rules that aren't given from the handler"),
   "whole-list": flag("the payload is a whole list for a handler that collects, not an item"),
+  "result": text("JSON", "the result; @FILE reads it from a file, - from stdin"),
+  "drop-submissions": flag("never create the jobs that its steps have submitted"),
   "accept-change": flag("let a held job go on with its new code"),
   "state": text(JOB_STATES, "filter by state"),
   "states": text("STATE,…", "send events for these job states; default: all"),

@@ -60,6 +60,7 @@ export type FieldPath =
   | Dotted<
     | api.JobRequest
     | api.JobRetryRequest
+    | api.JobCompletion
     | Pick<api.JobRetryAction, "stepBefore" | "stepAfter">
     | api.JobFile
     | api.ScheduleRequest

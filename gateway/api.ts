@@ -6,6 +6,7 @@ import manifest from "../deno.json" with { type: "json" };
 import { alertRoutes } from "./alerts/alert_routes.ts";
 import { alertSettingsRoutes } from "./alerts/settings_routes.ts";
 import { amendRoute } from "./jobs/amend_route.ts";
+import { completeRoute } from "./jobs/complete_route.ts";
 import { deadlockRoute } from "./jobs/deadlock_route.ts";
 import { failureRoutes } from "./jobs/failure_routes.ts";
 import type { Audit } from "./audit/audit.ts";
@@ -79,6 +80,7 @@ export function apiRoutes(services: GatewayServices, parts: ApiParts): Route[] {
   const api = [
     ...jobsRoutes(services, parts),
     amendRoute(clock, valueBytesMax),
+    completeRoute(clock, valueBytesMax),
     ...schedulesRoutes(services, parts),
     ...flowRoutes(new FlowParser({ ...defaultsOf(parts), valueBytesMax }), valueBytesMax),
     ...failureRoutes(alerts.settings, clock),
@@ -180,7 +182,7 @@ function scheduleReader(schedules: ScheduleService, parts: ApiParts): SchedulePa
 }
 
 function defaultsOf(
-  { retention, retryOf, declaredRetry, queueOf, optionsOf, settings }: ApiParts,
+  { retention, retryOf, declaredRetry, queueOf, optionsOf, allows, settings }: ApiParts,
 ): JobDefaults {
   return {
     retention,
@@ -189,5 +191,6 @@ function defaultsOf(
     declaredRetry,
     queueOf,
     optionsOf,
+    allows,
   };
 }

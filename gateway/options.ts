@@ -2,6 +2,7 @@
  * What a gateway is made of.
  * @module
  */
+import type { Allows } from "../services/versions/version_gate.ts";
 import type { QueueState } from "../actors/queue/state.ts";
 import type { CalendarService } from "../actors/calendar/service.ts";
 import type { FeatureServices } from "../actors/features.ts";
@@ -52,6 +53,7 @@ export interface GatewayOptions {
   readonly queueOf: QueueOf;
   /** The other options that it declares for its jobs. */
   readonly optionsOf: OptionsOf;
+  readonly allows: Allows;
   readonly settings: NodeSettings;
   /** The settings that a queue has without stored ones. */
   readonly configuredQueue: (name: string) => QueueState;

@@ -63,8 +63,13 @@ export interface HandlerRetry {
   readonly on?: readonly string[];
   /** These errors are never retried; names match as in `on`. */
   readonly notOn?: readonly string[];
+  /**
+   * `hold`: instead of failing, the job waits for a person to retry, complete or cancel it, and so do its undos and its
+   * parent. An error that `notOn` lists still fails it. Not for a step.
+   */
+  readonly exhausted?: "fail" | "hold";
   /** Only for a job: the rules that it leaves out, or those of this list, are its handler's. */
-  readonly inherit?: boolean | readonly Exclude<keyof HandlerRetry, "inherit">[];
+  readonly inherit?: boolean | readonly Exclude<keyof HandlerRetry, "inherit" | "exhausted">[];
 }
 
 /** In `on` and `notOn`, it matches its instances, whatever its name is. */

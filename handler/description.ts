@@ -196,7 +196,7 @@ function permissionProblems(permissions: unknown): string[] {
 export function retryProblems(retry: unknown): string[] {
   if (retry === undefined) return [];
   if (!isRecord(retry)) return ["`retry` must be an object, such as { attempts: 3 }"];
-  const { attempts, backoff, base, factor, max, jitter, on, notOn } = retry;
+  const { attempts, backoff, base, factor, max, jitter, on, notOn, exhausted } = retry;
   const rules: readonly (readonly [string, boolean])[] = [
     [
       "`retry.attempts` must be a whole number from 1 to 100",
@@ -215,10 +215,14 @@ export function retryProblems(retry: unknown): string[] {
     ["`retry.jitter` must be a number from 0 to 1", jitter === undefined || within(jitter, [0, 1])],
     [`\`retry.on\` ${ERROR_LIST}`, on === undefined || isTextList(on)],
     [`\`retry.notOn\` ${ERROR_LIST}`, notOn === undefined || isTextList(notOn)],
+    [
+      '`retry.exhausted` must be "fail" or "hold"',
+      exhausted === undefined || exhausted === "fail" || exhausted === "hold",
+    ],
   ];
   return [
     ...rules.filter(([, holds]) => !holds).map(([problem]) => problem),
-    ...unknownFields(retry, RETRY_RULES, "retry."),
+    ...unknownFields(retry, [...RETRY_RULES, "exhausted"], "retry."),
   ];
 }
 

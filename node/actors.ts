@@ -39,6 +39,7 @@ export interface ActorsOptions extends
     | "keyRules"
     | "runsAtMostOnce"
     | "maxPostponementsOf"
+    | "declaresHold"
     | "collects"
     | "cancelAfterOf"
     | "requiresKey"
@@ -147,6 +148,7 @@ export function hostActors(options: ActorsOptions): NodeActors {
     beginTrace: options.beginTrace,
     failsOnMismatch: options.failsOnMismatch,
     runsAtMostOnce: options.runsAtMostOnce,
+    declaresHold: options.declaresHold,
     maxPostponementsOf: options.maxPostponementsOf,
     collects: options.collects,
     cancelAfterOf: options.cancelAfterOf,

@@ -148,6 +148,7 @@ export function assemble(options: AssemblyOptions): Assembly {
       declarations.optionsOf(name, queue)?.delivery === "at-most-once",
     maxPostponementsOf: ({ name, queue }): number | undefined =>
       declarations.optionsOf(name, queue)?.maxPostponements as number | undefined,
+    declaresHold: ({ name, queue }): boolean => declarations.optionsOf(name, queue)?.holds === true,
     collects: ({ name, queue }): boolean =>
       declarations.optionsOf(name, queue)?.collect !== undefined,
     cancelAfterOf({ name, queue }): number | undefined {
@@ -208,7 +209,7 @@ export function assemble(options: AssemblyOptions): Assembly {
 
 /** What every gateway needs of its node. */
 export function gatewayOptionsOf(
-  { config, clock, log, memory, retries, declarations, queues }: Assembly,
+  { config, clock, log, memory, retries, declarations, queues, versions }: Assembly,
 ): GatewayOptions {
   const { queueOf, optionsOf, declaredRetry } = declarations;
   const retryOf = (name: string) => retries.get(name);
@@ -225,6 +226,7 @@ export function gatewayOptionsOf(
     queueOf,
     optionsOf,
     declaredRetry,
+    allows: (feature) => versions.allows(feature),
     settings: config,
     configuredQueue: (name) => queues.configured(name),
   };

@@ -103,7 +103,8 @@ export class NodeDeclarations {
       name,
       ...(retry !== undefined && { retry }),
       ...(queue !== undefined && { queue }),
-      ...(options !== undefined && { options: sharedFormOf(options)! }),
+      ...((options ?? retry?.exhausted) !== undefined &&
+        { options: sharedFormOf(options, retry) ?? {} }),
       ...(schedule !== undefined && { schedule }),
     }));
     this.#own = { handlers, sinceMs: this.#options.host.clock.wallMs() };

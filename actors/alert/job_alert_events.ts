@@ -129,6 +129,10 @@ function isOpenFailure({ state, handled }: JobState): boolean {
 
 /** How a job that had failed or was held gets over that with this change; null: it doesn't. */
 function recoveryOf(before: JobState, after: JobState): string | null {
+  if (before.running === null && before.state !== "completed" && after.state === "completed") {
+    const hasAlerted = before.state === "failed" || hasHold(before) || wasRetried(before);
+    return hasAlerted ? "was completed by hand" : null;
+  }
   if (before.running === null || after.state === "failed" || after.state === "cancelled") {
     return null;
   }

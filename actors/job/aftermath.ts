@@ -3,7 +3,7 @@
  * @module
  */
 import { withoutEarlierRun } from "./continuing.ts";
-import { hasHold, released } from "./failure/hold.ts";
+import { hasHold, isExhausted, released } from "./failure/hold.ts";
 import type { JobState } from "./state.ts";
 import { type JobChange, type JobStep, withState } from "./step.ts";
 import { withChildNews } from "./waits/outbox.ts";
@@ -24,7 +24,7 @@ export function tellRelatives(step: JobStep, { before, context }: JobChange): Jo
   const job = step.state;
   const hasUndone = !job.purged && isUndoing(before) && !isUndoing(job);
   const isNews = hasUndone || isWindingDown(before) && !isWindingDown(job) ||
-    endsOrBeginsAgain(job, before);
+    endsOrBeginsAgain(job, before) || isExhausted(before) && !isExhausted(job);
   return isNews ? withChildNews(step, before, context) : step;
 }
 

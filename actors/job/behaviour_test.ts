@@ -39,6 +39,7 @@ const MESSAGES: Record<Kind, JobMessage> = {
   "handler-known": { kind: "handler-known" },
   "cancel": { kind: "cancel" },
   "revoke": { kind: "revoke" },
+  "complete": { kind: "complete", result: "7", ifRead: jobIn("pending") },
   "retry": { kind: "retry" },
   "copy-history": { kind: "copy-history", ifVersion: 1, lines: ["[]"] },
   "rerun": { kind: "rerun", ifVersion: 1, waits: NO_WAITS, lines: [], begun: undefined },
@@ -118,6 +119,7 @@ const TABLE: Record<JobStateName, Record<Kind, string>> = {
     "handler-known": IGNORED,
     "cancel": "cancelled · done · changed",
     "revoke": "cancelled · done · changed",
+    "complete": "completed · done · changed",
     "retry": REFUSED,
     "rerun": "pending · done · changed",
     "run-now": "pending · done · changed",
@@ -173,6 +175,7 @@ const TABLE: Record<JobStateName, Record<Kind, string>> = {
     "handler-known": IGNORED,
     "cancel": "cancelled · done · changed",
     "revoke": "cancelled · done · changed",
+    "complete": "completed · done · changed",
     "retry": REFUSED,
     "rerun": "pending · done · changed",
     "run-now": IGNORED,
@@ -228,6 +231,7 @@ const TABLE: Record<JobStateName, Record<Kind, string>> = {
     "handler-known": IGNORED,
     "cancel": "running · stopping · abort changed",
     "revoke": IGNORED,
+    "complete": REFUSED,
     "retry": REFUSED,
     "rerun": REFUSED,
     "run-now": REFUSED,
@@ -283,6 +287,7 @@ const TABLE: Record<JobStateName, Record<Kind, string>> = {
     "handler-known": IGNORED,
     "cancel": "cancelled · done · changed",
     "revoke": IGNORED,
+    "complete": "completed · done · changed",
     "retry": REFUSED,
     "rerun": "pending · done · changed",
     "run-now": "pending · done · changed",
@@ -344,6 +349,7 @@ function finishedRow(state: JobStateName, retry: string): Record<Kind, string> {
     "handler-known": IGNORED,
     "cancel": REFUSED,
     "revoke": IGNORED,
+    "complete": state === "failed" ? "completed · done · changed" : REFUSED,
     "retry": retry,
     "rerun": "pending · done · changed",
     "run-now": REFUSED,
@@ -396,6 +402,7 @@ function cell(job: JobState, message: JobMessage): string {
 for (const state of JOB_STATES) {
   Deno.test(`jobBehaviour() answers every message when the job is ${state}`, () => {
     const row = Object.values(MESSAGES)
+      .map((message) => "ifRead" in message ? { ...message, ifRead: jobIn(state) } : message)
       .map((message) => [message.kind, cell(jobIn(state), message)]);
     assert.deepEqual(Object.fromEntries(row), TABLE[state]);
   });

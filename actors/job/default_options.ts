@@ -27,6 +27,7 @@ export type DefaultOptions = { readonly [Name in DefaultOptionName]?: unknown } 
   /** Only {@link sharedFormOf} sets these. */
   readonly requireKey?: true;
   readonly cancelAfter?: unknown;
+  readonly holds?: true;
 };
 
 export type DefaultOptionName = typeof DEFAULT_OPTIONS[number];
@@ -42,9 +43,13 @@ export function defaultOptionsIn(fields: DefaultOptions): DefaultOptions | undef
 /**
  * The options as nodes store and exchange them. Versions before 0.10.0 fail every submission if `collect` or `sla` has
  * a field that they don't know, but pass over an unknown option. So `collect.requireKey` stands beside `collect`, and
- * `sla.cancelAfter` beside `sla`.
+ * `sla.cancelAfter` beside `sla`. `retry.exhausted` is among them, because it must outlast a worker that dies.
  */
-export function sharedFormOf(options: DefaultOptions | undefined): DefaultOptions | undefined {
+export function sharedFormOf(
+  declared: DefaultOptions | undefined,
+  retry?: { readonly exhausted?: string | undefined },
+): DefaultOptions | undefined {
+  const options = retry?.exhausted === "hold" ? { ...declared, holds: true as const } : declared;
   const { requireKey, ...collect } = Object(options?.collect);
   const { cancelAfter, ...sla } = Object(options?.sla);
   return options && {
@@ -57,7 +62,7 @@ export function sharedFormOf(options: DefaultOptions | undefined): DefaultOption
 
 /** The options as their handler has declared them, from either form. */
 export function declaredFormOf(
-  { requireKey, cancelAfter, ...options }: DefaultOptions,
+  { requireKey, cancelAfter, holds: _, ...options }: DefaultOptions,
 ): DefaultOptions {
   return {
     ...options,

@@ -17,6 +17,8 @@
  *     postponed too often  failed (postponements.ts)     failed             cancelled
  *     unknown-handler   pending, in its handler's lane   the same           cancelled
  *
+ * A job that would fail may be held instead (failure/exhaustion.ts).
+ *
  * Invariants: job.J7. An end under another token than the current one changes nothing (promise.P2).
  * job.J8. An at-most-once job whose handler may have been called is never run again, unless that handler says so
  * itself: by waiting, postponing, or reporting a mismatch.
@@ -52,6 +54,7 @@ import { idleRetryLine, type RunsAtMostOnce } from "./declared_delivery.ts";
 import { cancelLate, DEADLINE_ERROR_NAME, isPastCancelTime } from "./deadlines/cancel_after.ts";
 import { cancelAtMs } from "./deadlines/cancel_time.ts";
 import { expiryOf, isExpired, outlivedExpiryLine } from "./deadlines/expiry.ts";
+import { type DeclaresHold, failOrHold, type LastEnd } from "./failure/exhaustion.ts";
 import { hasHold, holdOf, isHeldTry, isMismatch, released } from "./failure/hold.ts";
 import type { JobEffect, JobMessage, JobReply } from "./messages.ts";
 import {
@@ -116,6 +119,7 @@ export interface EndTerms {
   readonly maxPostponementsOf: DeclaredMaxPostponements;
   readonly lastPassed: LastPassed;
   readonly runsAtMostOnce: RunsAtMostOnce;
+  readonly declaresHold: DeclaresHold;
   readonly collects: Collects;
   readonly isOrdered: IsOrdered;
   /** Tells whether a replay's mismatch fails its job instead of holding it, as on test nodes. */
@@ -463,12 +467,13 @@ function attemptFailed(
     { ...judged, errorName: error.name, bases, failures },
     ending.chance,
   );
+  const last = { ...ending, thrown: { names: [error.name, ...bases ?? []], rules: retry } };
   if (job.spec.delivery === "at-most-once") {
-    const step = failed(ending, past, error);
+    const step = failed(last, past, error);
     if (verdict.kind === "give-up") return step;
     return withLogLine(step, idleRetryLine(job, { ...ending, handlerAttempts: retry?.attempts }));
   }
-  const next = verdict.kind === "give-up" ? failed({ ...ending, job }, past, error) : transitionTo(
+  const next = verdict.kind === "give-up" ? failed({ ...last, job }, past, error) : transitionTo(
     job,
     {
       ...OVER,
@@ -635,14 +640,8 @@ function sentBack(ending: Ending, wait: JobPatch): JobStep {
   return transitionTo(job, { ...patch, ...expiry }, ending);
 }
 
-function failed(ending: Ending, past: JobPatch, error: ErrorReport): JobStep {
-  return transitionTo(ending.job, {
-    ...OVER,
-    ...past,
-    state: "failed",
-    finishedAtMs: ending.nowMs,
-    error,
-  }, ending);
+function failed(ending: Ending & LastEnd, past: JobPatch, error: ErrorReport): JobStep {
+  return failOrHold(ending.job, { ...OVER, ...past, error }, ending);
 }
 
 /** A remote worker's job waits in its handler's lane again, where it needs no slot of the node. */

@@ -12,7 +12,7 @@
 import type { ActorId } from "../../runtime/ids.ts";
 import { filtered } from "../../runtime/memory/short_lists.ts";
 import type { Draft } from "../../runtime/snapshot.ts";
-import type { JobState } from "./state.ts";
+import { isEnd, type JobState } from "./state.ts";
 import { type JobStep, withInserts } from "./step.ts";
 import { isWindingDown } from "./waits/winding_down.ts";
 
@@ -90,10 +90,6 @@ export class JobEvents {
     }
     if (errors.length > 0) throw errors[0];
   }
-}
-
-function isEnd({ before, after }: JobEvent): boolean {
-  return before.finishedAtMs === null && after.finishedAtMs !== null;
 }
 
 /** Adds to `errors` what the subscriber throws. */

@@ -14,6 +14,7 @@ import type { PassedPriority } from "./passed_priority.ts";
 import type { JobAmendment, JobChanges, JobSpec } from "./spec.ts";
 import type {
   AssignedWorker,
+  Completion,
   JobNews,
   JobState,
   JobStateName,
@@ -264,6 +265,12 @@ type JobOrder =
     readonly ifVersion?: number;
     /** Only if it waits for its parents in an upfront flow. */
     readonly ifParked?: true;
+  }
+  /** A user ends it with this result (JSON text), unless it has run, ended or been retried since it was read. */
+  | Signed & Pick<Completion, "receipt"> & {
+    readonly kind: "complete";
+    readonly result: string;
+    readonly ifRead: Pick<JobState, "finishedAtMs" | "startedAtMs" | "maxAttempts">;
   }
   /** A user cancels it, unless it has started. */
   | Signed & { readonly kind: "revoke" }

@@ -10,6 +10,7 @@ import { collect } from "./collect/additions.ts";
 import { failKeylessList } from "./collect/required_key.ts";
 import { amend } from "./commands/amend.ts";
 import { cancel, cancelQueued, hurry, revoke, runNow, supersede } from "./commands/commands.ts";
+import { complete } from "./commands/complete.ts";
 import { forgetParent, purge, purgeIfPastRetention } from "./commands/purge.ts";
 import { copyHistory, rerun } from "./commands/rerun.ts";
 import { retry } from "./commands/retry.ts";
@@ -104,7 +105,7 @@ export function receive(
     case "judged":
       return takeVerdict(job, message, terms);
     case "pace":
-      return takePace(job, message.pace, context);
+      return takePace(job, message.pace, { nowMs: context.nowMs, terms });
     case "fill":
       return fill(job, message, context);
     case "repair-items":
@@ -138,6 +139,8 @@ export function receive(
       return message.ifQueuedBeforeMs === undefined
         ? cancel(job, context)
         : cancelQueued(job, context, message.ifQueuedBeforeMs);
+    case "complete":
+      return withTombstone(complete(job, message, context), job, context);
     case "revoke":
       return revoke(job, context);
     case "retry":

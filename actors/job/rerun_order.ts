@@ -14,9 +14,10 @@ import { type ActorId, actorId } from "../../runtime/ids.ts";
 import { isBeforeFirstStart, isBlockedBy } from "./blockers.ts";
 import { cancel } from "./commands/commands.ts";
 import { dueAt, withBody, withTimes } from "./commands/respec.ts";
+import { isExhausted } from "./failure/hold.ts";
 import type { JobMessage } from "./messages.ts";
 import { isWaiting } from "./start.ts";
-import { type JobState, LOG_STREAM } from "./state.ts";
+import { isEnd, type JobState, LOG_STREAM } from "./state.ts";
 import {
   type JobChange,
   type JobStep,
@@ -96,8 +97,8 @@ export function awaitFlow(
 export function keepRerunOrder(step: JobStep, change: JobChange): JobStep {
   const { context } = change;
   const timed = withWait(step, change, context);
-  const { followers, finishedAtMs } = timed.state;
-  if (!followers || finishedAtMs === null || change.before.finishedAtMs !== null) return timed;
+  const { followers } = timed.state;
+  if (!followers || !isEnd({ before: change.before, after: timed.state })) return timed;
   const { followers: _, ...job } = timed.state;
   return withCheck(withState(timed, job), followers, context);
 }
@@ -129,7 +130,7 @@ function withWait(
 /** A job that keeps the turn of its ordered key may be what its parent waits for. */
 function mayWait(job: JobState): boolean {
   const keepsTurn = job.startedAtMs !== null && job.turn?.isHeld === false;
-  return isWaiting(job.state) && !isBlockedBy(job, "waits") && !keepsTurn;
+  return isWaiting(job.state) && !isBlockedBy(job, "waits") && !keepsTurn && !isExhausted(job);
 }
 
 function waiting(step: JobStep, context: ReducerContext): JobStep {

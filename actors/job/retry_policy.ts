@@ -58,6 +58,7 @@ export function droppedRules(
   if (!isOwn(policy) || policy.attempts === 1) return [];
   const wanted = policyOf(handler);
   return (Object.keys(handler) as (keyof RetryRules)[]).filter((rule) => {
+    if (!RETRY_RULES.includes(rule)) return false;
     const field = fieldOf(rule);
     return given[rule] === undefined && !followsHandler(policy, rule) &&
       `${wanted[field]}` !== `${policy[field]}`;

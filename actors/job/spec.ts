@@ -48,6 +48,9 @@ export const RETRY_RULES = [
 
 export type RetryRule = typeof RETRY_RULES[number];
 
+/** What becomes of a job that gets no further attempt (failure/exhaustion.ts). */
+export type Exhausted = "fail" | "hold";
+
 /** The deadlines of a job, ms after `runAtMs`; null and absent: none. */
 export interface SlaSpec {
   readonly startWithinMs: number | null;
@@ -103,6 +106,8 @@ export interface JobSpec {
   /** Once it is due, it goes before the jobs that became due after its creation (kept_place.ts). */
   readonly keepsPlace?: true;
   readonly retry: RetryPolicy;
+  /** Its own `retry.exhausted`; absent: its handler's. It is no part of the policy, because `inherit` doesn't apply to it. */
+  readonly exhausted?: Exhausted;
   /** Per attempt, ms; null: the handler's own, if any. */
   readonly timeoutMs: number | null;
   readonly sla: SlaSpec;
@@ -180,6 +185,7 @@ export interface JobChanges {
   readonly timeoutMs?: number | null;
   /** Absent fields stay. */
   readonly retry?: Partial<RetryPolicy>;
+  readonly exhausted?: Exhausted;
   /** Null: it does not expire. */
   readonly expiry?: Expiry | null;
 }

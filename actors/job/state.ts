@@ -204,6 +204,25 @@ export interface JobState {
   readonly changedBy?: string;
   /** Who cancelled it last, likewise. */
   readonly cancelledBy?: string;
+  /** Its latest completion by hand. It outlasts a rerun, so that a late repetition is known. */
+  readonly completion?: Completion;
+}
+
+/** A completion by hand (commands/complete.ts). */
+export interface Completion {
+  /** The job's `finishedAtMs` since then. */
+  readonly atMs: number;
+  /** As in `JobSpec.submitter`; absent: unknown. */
+  readonly by?: string | undefined;
+  /** A hash of the request's idempotency key and result; absent: it had no key. */
+  readonly receipt?: string | undefined;
+}
+
+/** Tells whether this change ends the job. A failed one ends again if it is completed by hand. */
+export function isEnd({ before, after }: Record<"before" | "after", JobState>): boolean {
+  return before.finishedAtMs === null
+    ? after.finishedAtMs !== null
+    : before.state === "failed" && after.state === "completed";
 }
 
 /** What an attempt has reported about itself, with the node's times. */

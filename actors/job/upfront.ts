@@ -14,6 +14,7 @@ import { purgeIfPastRetention } from "./commands/purge.ts";
 import { dueAt, withBody, withTimes } from "./commands/respec.ts";
 import type { ReducerContext } from "../../runtime/actor/behaviour.ts";
 import { isOfBullmq } from "./bullmq.ts";
+import { isExhausted } from "./failure/hold.ts";
 import type { JobMessage } from "./messages.ts";
 import { withPassedPriority } from "./passed_priority.ts";
 import { isWaiting } from "./start.ts";
@@ -117,6 +118,7 @@ export function parkInsteadOfStart(
 export function parkOrRelease(step: JobStep, { before, message, context }: JobChange): JobStep {
   const job = step.state;
   if (!job.upfront?.isParked || !isWaiting(job.state) || isBlockedBy(job, "waits")) return step;
+  if (isExhausted(job)) return step; // (job.EX1)
   const { nowMs } = context;
   const wasParked = isBlockedBy(before, "parents");
   if (wasParked && asksToRunNow(message, nowMs)) {

@@ -23,6 +23,7 @@
  * (services/jobs/submit/deduplicated_submission.ts).
  * @module
  */
+import { isExhausted } from "../job/failure/hold.ts";
 import { countsAsFailed } from "../job/deadlines/cancel_time.ts";
 import { isBlockedBy } from "../job/blockers.ts";
 import { unreachable } from "../../runtime/fault.ts";
@@ -227,6 +228,7 @@ function windowEndMs({ windowMs, ifDelayed }: Of<"unique">, { nowMs, runAtMs }: 
 
 /** It isn't due, although its start may be committed ahead; or its own delay is over, but nobody has taken it. */
 function isDelayed(job: HolderJob, { dueAtMs }: KeyHolder, nowMs: number): boolean {
+  if (isExhausted(job)) return false;
   const { state, runAtMs = 0, createdAtMs, finishedAtMs } = job;
   return finishedAtMs === null && state !== "pending" && runAtMs > nowMs ||
     isUntouched(job) && runAtMs === dueAtMs && runAtMs > createdAtMs;

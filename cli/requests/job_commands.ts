@@ -192,6 +192,24 @@ export const JOB_COMMANDS: Commands = {
     example: "run order-7",
   }),
   "retry": RETRY_COMMAND,
+  "complete": {
+    takes: "ID",
+    summary: "end a waiting, held or failed job as if its handler had returned a result",
+    options: ["result", "drop-submissions", "idempotency-key"],
+    meanings: { "idempotency-key": "a repetition with this key and result succeeds" },
+    examples: [`complete charge-7 --result '{"charge":"ch_81"}'`],
+    request: ([id], values, readText) => {
+      const { result, "drop-submissions": dropSubmissions } = values;
+      if (result === undefined) throw new Error("--result is required: use --result null for none");
+      return {
+        method: "POST",
+        path: `${job(id)}/complete`,
+        body: JSON.stringify({ result: readJson("--result", result, readText), dropSubmissions }),
+        headers: { "content-type": "application/json", ...idempotent(values) },
+        show: jobLine,
+      };
+    },
+  },
   "update": UPDATE_COMMAND,
   "purge": {
     takes: "ID",

@@ -11,6 +11,7 @@ import {
   jsonField,
   listField,
   numberField,
+  selectField,
   textField,
 } from "./fields.js";
 import { bind } from "./form.js";
@@ -78,7 +79,10 @@ function attemptsFields() {
     read: () => inherit,
     write: (value) => inherit = value,
   });
-  return [attempts, unseen];
+  const exhausted = selectField("After the last", "retry.exhausted", {
+    choices: [["", "As the handler says"], ["fail", "Fail"], ["hold", "Hold for a person"]],
+  });
+  return [attempts, unseen, exhausted];
 }
 
 /** What can also be changed while a job waits, beside its queue, time and payload. */

@@ -345,7 +345,7 @@ function groupCard({ error, name, queue, location, silence, ...group }) {
     el(
       "div",
       { class: "stack" },
-      group.held && heldNote(),
+      group.held && heldNote({ error }),
       group.retrying && el("p", { class: "note" }, "These jobs wait for their next attempt."),
       el("p", { class: "note bad error-text" }, el("bdi", {}, error?.message || errorText(error))),
       facts([

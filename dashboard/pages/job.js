@@ -204,7 +204,7 @@ function notes(job) {
     waiting === null ? null : el("p", { class: "note" }, `Waiting: ${waiting.detail}`, ...blocker),
     openListNote(job),
     signalsNote(job),
-    job.heldSince && heldNote(),
+    job.heldSince && heldNote(job),
     job.handled && el(
       "p",
       { class: "note" },

@@ -86,7 +86,7 @@ const RERUN = {
  * @type {Partial<Record<Command, string>>}
  */
 const FOR_HELD = {
-  retry: "Each is tried now. If its code still doesn't fit, it stays held.",
+  retry: "Each is tried now. If that doesn't succeed, it is held again.",
   accept: COMMANDS.accept.means,
   cancel: "Their children are cancelled too, and their steps' undos run.",
 };

@@ -6,6 +6,7 @@ import { call, part, post } from "../api.js";
 import { fieldRow, momentField } from "../forms/fields.js";
 import { formDialog } from "../forms/form.js";
 import { loadNames, optionFields, queueField } from "../forms/job_fields.js";
+import { completeByHand } from "../forms/complete.js";
 import { editAndRunAgain } from "../forms/run_again.js";
 import { payloadField } from "../forms/payload_field.js";
 import { descendantsChoice } from "./action_dialog.js";
@@ -14,7 +15,7 @@ import { ask } from "./dialogs.js";
 import { act, button, editorLink, el, toast } from "./dom.js";
 import { many } from "./format.js";
 import { actOn, COMMANDS, heldTakes } from "./job_actions.js";
-import { sendSignal } from "./job_waits.js";
+import { isExhausted, sendSignal } from "./job_waits.js";
 
 /** @import * as api from "../api_types.ts" */
 
@@ -69,6 +70,20 @@ export function jobCommands(job, load) {
   const duplicate = editorLink(`/new/job?from=${part(job.id)}`, "Duplicate");
   const remove = on(FINISHED, "Delete…", () => purge(job, load), "danger");
   if (job.handled) return [duplicate, remove];
+  const complete = on(
+    [...WAITING, "failed"],
+    "Complete…",
+    () => completeByHand(job).then(load),
+    "",
+  );
+  if (job.heldSince && isExhausted(job)) {
+    return [
+      on(WAITING, "Retry", () => act(() => retry(job), "The job will run again", load)),
+      complete,
+      on(WAITING, "Send a signal…", signal, ""),
+      on(WAITING, "Cancel…", () => cancel(job, load), "danger"),
+    ];
+  }
   if (job.heldSince) {
     const jobs = {
       filters: [{ ids: [job.id] }],
@@ -88,6 +103,7 @@ export function jobCommands(job, load) {
         "",
       ),
       edit(WAITING, "Change…", () => change(job, load), ""),
+      complete,
       on(WAITING, "Send a signal…", signal, ""),
       on(WAITING, "Cancel…", () => cancel(job, load), "danger"),
     ];
@@ -116,6 +132,7 @@ export function jobCommands(job, load) {
     ),
     edit(["completed"], "Run again…", () => editAndRunAgain(job.id).then(load)),
     edit(WAITING, "Change…", () => change(job, load), ""),
+    job.undos.some(({ state }) => state !== "ready") ? null : complete,
     on(awaits("signal") ? [] : [...WAITING, "running"], "Send a signal…", signal, ""),
     duplicate,
     on([...WAITING, "running"], "Cancel…", () => cancel(job, load), "danger"),

@@ -2,6 +2,7 @@
  * JobDetails: a job's times, settings and relatives, as names and values.
  * @module
  */
+import { isExhausted } from "./job_waits.js";
 import { part } from "../api.js";
 import { traceAddress } from "../settings.js";
 import { copyable, el, facts, link } from "./dom.js";
@@ -29,6 +30,7 @@ const PLACED = [
     "stream",
     "valuesHidden",
     "signals",
+    "completedBy",
   ],
 ];
 
@@ -48,7 +50,7 @@ export function details(job, start) {
     ["Held since", when(job.heldSince)],
     [
       job.heldSince ? "Next try" : "Due",
-      job.heldSince || job.waitingFor.length === 0 ? when(job.runAt) : null,
+      (job.heldSince ? !isExhausted(job) : job.waitingFor.length === 0) ? when(job.runAt) : null,
     ],
     ["Expires", when(job.expiresAt)],
     ["Created", when(job.createdAt)],
@@ -56,6 +58,7 @@ export function details(job, start) {
     ["Started", when(start)],
     ["Last ran", job.startedAt === start ? null : when(job.startedAt)],
     ["Finished", when(job.finishedAt)],
+    ["Completed by hand", job.completedBy ?? null],
     ["Start by", when(startBy)],
     ["Finish by", when(finishBy)],
     ["Succeed by", when(succeedBy)],

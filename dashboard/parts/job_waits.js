@@ -42,15 +42,25 @@ export function heldBadge() {
   return badge("held", "retrying");
 }
 
-/** What it means that a job is held. */
-export function heldNote() {
-  return el(
-    "p",
-    { class: "note" },
-    el("b", {}, "Held: "),
-    "the handler's code doesn't fit the stored history. Nothing was undone, and signals are kept. " +
-      "A held job goes on by itself within 5 minutes of a rollback or a fix.",
-  );
+/**
+ * Tells whether a held job, or a group of them, is held instead of failed, and not for a mismatch of its code.
+ * @param {Pick<api.Job, "error">} held
+ */
+export function isExhausted({ error }) {
+  return error?.name !== "ReplayMismatchError";
+}
+
+/**
+ * What it means that a job, or a group of them, is held.
+ * @param {Pick<api.Job, "error">} held
+ */
+export function heldNote(held) {
+  const why = isExhausted(held)
+    ? "it would have failed, and waits for you to retry, complete or cancel it. Its undos, its " +
+      "parent and its keys wait too. Check first whether its last attempt took effect."
+    : "the handler's code doesn't fit the stored history. Nothing was undone, and signals are kept. " +
+      "A held job goes on by itself within 5 minutes of a rollback or a fix.";
+  return el("p", { class: "note" }, el("b", {}, "Held: "), why);
 }
 
 /**
@@ -58,6 +68,7 @@ export function heldNote() {
  * @param {api.Job} job
  */
 export function dueAt(job) {
+  if (job.heldSince && isExhausted(job)) return null;
   return job.upfront?.waiting || isWaiting(job) && job.runAt === job.startedAt ? null : job.runAt;
 }
 

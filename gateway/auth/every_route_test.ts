@@ -35,6 +35,7 @@ const BODIES: Readonly<Record<string, BodyOf>> = {
   dismissJobs: ofQueue,
   restoreJobs: ofQueue,
   amendJob: () => ({ status: 1 }),
+  completeJob: () => ({ result: 1 }),
   updateJob: () => ({ priority: 9 }),
   readJobFile: () => ({ content: btoa("name\necho") }),
   readCalendarFile: () => ({ fileName: "a.txt", content: btoa("2027-12-25") }),

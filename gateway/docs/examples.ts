@@ -21,6 +21,7 @@ export const EXAMPLE_BODIES: Readonly<Record<string, unknown>> = {
   dismissJobs: FILTER,
   restoreJobs: FILTER,
   amendJob: { status: "checked", log: ["checked by Ann"] },
+  completeJob: { result: { charge: "ch_81" } },
   updateJob: { delay: "1h" },
   retryJob: { fromStart: true },
   setQueue: { concurrency: 5 },

@@ -21,6 +21,7 @@ const OPTION_NAMES: Readonly<Record<string, string>> = {
   "retry.jitter": "retry-jitter",
   "retry.on": "retry-on",
   "retry.notOn": "retry-not-on",
+  "retry.exhausted": "retry-exhausted",
   "retention.completed": "keep-completed",
   "retention.failed": "keep-failed",
   "collect.key": "collect-key",

@@ -49,7 +49,8 @@ const groupSchema = z.strictObject({
   }),
   dismissed: z.boolean(),
   held: z.boolean().meta({
-    description: "Its jobs have not failed: they are held until their code fits their history.",
+    description:
+      "Its jobs have not failed: they are held for a mismatch of their code, or by retry.exhausted.",
   }),
   retrying: z.boolean().meta({
     description: "Its jobs have not failed for good: they wait for their next attempt.",

@@ -39,6 +39,10 @@ const retrySchema = z.strictObject({
   }),
   on: errorNames.optional().meta({ description: "Retry only errors with these names." }),
   notOn: errorNames.optional().meta({ description: "Never retry errors with these names." }),
+  exhausted: z.enum(["fail", "hold"], "must be fail or hold").optional().meta({
+    description: "With hold, the job waits for a person instead of failing, unless notOn lists " +
+      "its error. Defaults to what its handler declares, or fail.",
+  }),
   inherit: z.union(
     [z.boolean(), z.array(z.enum(RETRY_RULES)).max(RETRY_RULES.length)],
     "must be true, false or a list of retry rules",

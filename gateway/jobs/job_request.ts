@@ -5,6 +5,7 @@
  * @module
  */
 import { isOfBullmq } from "../../actors/job/bullmq.ts";
+import { type Allows, NEEDS_UPGRADE } from "../../services/versions/version_gate.ts";
 import { type JobSpec, type JobTemplate, QUEUE_DEFAULT } from "../../actors/job/spec.ts";
 import { RETRY_DEFAULT, RETRY_RULES, type RetryPolicy } from "../../actors/job/spec.ts";
 import {
@@ -264,6 +265,8 @@ export interface JobDefaults {
   readonly valueBytesMax?: number | undefined;
   /** The job may be an item for a list; absent: it is created in a way that can't collect. */
   readonly takesItems?: boolean;
+  /** Tells whether all nodes can read a job with this feature; absent: they can. */
+  readonly allows?: Allows | undefined;
   /** Who submits; absent: a caller without namespaces or a queue of its own. */
   readonly caller?: Submitter | undefined;
 }
@@ -371,6 +374,10 @@ export function jobTemplate(own: JobTemplateRequest, defaults: JobDefaults): Tem
       "invalid",
     );
   }
+  const exhausted = own.retry?.exhausted;
+  if (exhausted !== undefined && defaults.allows?.("exhausted") === false) {
+    return refused("retry.exhausted", NEEDS_UPGRADE, "invalid");
+  }
   const hasOwnDelivery = own.delivery === "at-least-once" &&
     (!defaults.mayBeShown || asksForRetries(retry) && !isCopy(own) ||
       declared?.delivery === "at-most-once");
@@ -380,6 +387,7 @@ export function jobTemplate(own: JobTemplateRequest, defaults: JobDefaults): Tem
     queue,
     priority: request.priority ?? 0,
     retry,
+    ...(exhausted !== undefined && { exhausted }),
     timeoutMs: request.timeout ?? null,
     sla: {
       startWithinMs: request.sla?.startWithin ?? null,
@@ -462,9 +470,10 @@ function defaultQueue(
 export function payloadText(
   value: unknown,
   valueBytesMax: number | undefined,
+  path = "payload",
 ): string | Extract<SpecResult, { readonly ok: false }> {
   const text = value instanceof JsonPart ? value.text : JSON.stringify(value);
-  const hidden = standInError("payload", text);
+  const hidden = standInError(path, text);
   if (hidden !== undefined) return { ok: false, errors: [hidden] };
   const bytesMax = valueBytesMax ?? SMALL_VALUE_BYTES_MAX;
   if (!exceedsBytes(text, bytesMax)) return text;
@@ -472,7 +481,7 @@ export function payloadText(
   const shorter = JSON.stringify(parseExact(text));
   if (!exceedsBytes(shorter, bytesMax)) return shorter;
   return refused(
-    "payload",
+    path,
     valueBytesMax === undefined
       ? `must be at most ${bytesMax} bytes of JSON in a schedule, but has ${utf8Bytes(shorter)}`
       : sizeRule(shorter, bytesMax),

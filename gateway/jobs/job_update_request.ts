@@ -47,6 +47,7 @@ export function jobChangesOf(
     runAtMs,
     payload: text,
     retry: retry && retryChanges(retry),
+    exhausted: retry?.exhausted,
     timeoutMs: timeout,
     expiry: expires,
   });
@@ -55,7 +56,7 @@ export function jobChangesOf(
 function retryChanges(
   rules: NonNullable<JobRequest["retry"]>,
 ): Partial<RetryPolicy> {
-  const { base: baseMs, max: maxMs, inherit, ...same } = rules;
+  const { base: baseMs, max: maxMs, inherit, exhausted: _, ...same } = rules;
   const inherited = inherit === undefined ? undefined : inheritedOf(rules);
   return given({ ...same, baseMs, maxMs, inherited });
 }

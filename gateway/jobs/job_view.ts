@@ -10,6 +10,7 @@
  * gateway.V3. A scheduled job whose time has come shows as pending.
  * @module
  */
+import { completedByOf } from "../../actors/job/commands/complete.ts";
 import { isBlockedBy } from "../../actors/job/blockers.ts";
 import { expiresAtMsOf } from "../../actors/job/deadlines/expiry.ts";
 import { failureOf, isRetryingGroup } from "../../actors/job/failure/group.ts";
@@ -104,6 +105,9 @@ export const termsShape = {
     jitter: z.number(),
     on: z.array(z.string()),
     notOn: z.array(z.string()),
+    exhausted: z.enum(["fail", "hold"]).optional().meta({
+      description: "Only if the job has its own. Otherwise its handler's applies.",
+    }),
     inherit: z.array(z.enum(RETRY_RULES)).optional().meta({
       description: "The rules that follow the handler, beside the job's own.",
     }),
@@ -134,6 +138,7 @@ export function termsView(job: JobTemplate): z.output<z.ZodObject<typeof termsSh
       jitter,
       on: [...on],
       notOn: [...notOn],
+      ...(job.exhausted && { exhausted: job.exhausted }),
       ...(inherited && { inherit: [...inherited] }),
     },
     timeout: job.timeoutMs,
@@ -186,8 +191,12 @@ export const jobResponseSchema = z.strictObject({
   retryingGroup: z.string().nullable().meta({
     description: "The failure group of a job that waits for a retry, its own or a step's.",
   }),
+  completedBy: z.string().optional().meta({
+    description: "Only if it was completed by hand: by whom, or `(anonymous)` without a key.",
+  }),
   heldSince: moment.nullable().meta({
-    description: "Set while the job is held, because its code doesn't fit its history.",
+    description:
+      "Set while the job is held: because its code doesn't fit its history, or by retry.exhausted.",
   }),
   progress: z.number().nullable(),
   status: z.unknown().meta({
@@ -448,6 +457,7 @@ function remainder(record: JobRecord) {
     submitter: spec.submitter ?? null,
     changedBy: job.changedBy ?? null,
     cancelledBy: job.cancelledBy ?? null,
+    completedBy: completedByOf(job),
     shard: record.shard,
     node: job.running?.node ?? attempts.at(-1)?.node ?? null,
     worker: (job.running ? job.running.worker?.id : attempts.at(-1)?.worker) ?? null,

@@ -42,6 +42,8 @@ Deno.test("jobText() always has every field (gateway.V1), and keeps the fingerpr
   optional.push("keepPlace", "keyInherited", "expires", "traceContext");
   // Only a job that has continued as new has this one.
   optional.push("firstRunStartedAt");
+  // Only a job that was completed by hand has the first, and only a child the second.
+  optional.push("completedBy", "handled");
   const fields = [...Object.keys(view()), ...optional];
   assert.match(jobText(record({}, { collect: false }), NOW_MS), /"collect":false,/);
   const collect = { key: "k", waitMs: 1, size: 2, bytesMax: 9, count: 1 };

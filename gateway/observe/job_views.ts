@@ -24,7 +24,7 @@ export const ERROR: Fields = {
 /** The tags that Python's library makes of Celery's stamps and of Django's periodic tasks. A guess could be checked. */
 export const HASHED_TAG = /^(?:stamp:[\da-f]{32}$|beat:[\da-f]{12}(?::|$))/;
 
-const RETRY = plain("attempts backoff base factor max jitter on notOn inherit");
+const RETRY = plain("attempts backoff base factor max jitter on notOn exhausted inherit");
 
 const SLA_TERMS = plain("startWithin finishWithin succeedWithin cancelAfter");
 
@@ -52,8 +52,8 @@ const JOB: Fields = {
   ...plain("id state failure retryingGroup progress run version shard node worker traceId"),
   ...plain("createdAt expiresAt firstStartedAt startedAt finishedAt heldSince hasWaited"),
   ...plain("firstRunStartedAt runAt keepPlace keyInherited attempt latestAttempt maxAttempts"),
-  ...plain("scheduleId flowId submittedBy submitted submitter changedBy cancelledBy"),
   handled: plain("by detail"),
+  ...plain("scheduleId flowId submittedBy submitted submitter changedBy cancelledBy completedBy"),
   result: RESULT,
   status: VALUE_IF_SET,
   checkpoint: VALUE_IF_SET,

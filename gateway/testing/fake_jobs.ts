@@ -9,6 +9,7 @@ import { draftOfState, newJob } from "../../actors/job/codec.ts";
 import type { JobAmendment, JobChanges, JobSpec } from "../../actors/job/spec.ts";
 import type { JobState, JobStateName } from "../../actors/job/state.ts";
 import { contextOf } from "../../actors/job/testing/samples.ts";
+import { complete } from "../../actors/job/commands/complete.ts";
 import { amend } from "../../actors/job/commands/amend.ts";
 import { update } from "../../actors/job/commands/update.ts";
 import type { HandlerInfo } from "../../dispatch/executor.ts";
@@ -199,6 +200,13 @@ export class FakeJobService implements JobService {
 
   amend(id: string, amendment: JobAmendment): Promise<CommandOutcome> {
     return this.#change(id, (job, context) => amend(job, amendment, context));
+  }
+
+  complete(id: string, { result }: Parameters<JobService["complete"]>[1]): Promise<CommandOutcome> {
+    return this.#change(
+      id,
+      (job, context) => complete(job, { kind: "complete", result, ifRead: job }, context),
+    );
   }
 
   #change(

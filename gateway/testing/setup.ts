@@ -178,6 +178,7 @@ export function plainGatewayOptions(clock: Clock): GatewayOptions {
     retention: RETENTION_DEFAULT,
     webhooks: { allowHttp: false, secretFiles: false },
     retryOf: () => undefined,
+    allows: () => true,
     queueOf: () => undefined,
     optionsOf: () => undefined,
     declaredRetry: () => undefined,

@@ -498,7 +498,7 @@ function workerOf(
   ) => ({
     name,
     ...given({ queue, retry: retry && given(retry), timeoutMs: timeout, graceMs: grace }),
-    ...given({ options: sharedFormOf(defaultOptionsIn(sent.handlers[at]!)) }),
+    ...given({ options: sharedFormOf(defaultOptionsIn(sent.handlers[at]!), retry) }),
     ...scheduleFields(schedule),
   } satisfies WorkerHandler));
   return {

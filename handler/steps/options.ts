@@ -55,6 +55,11 @@ export function rulesOf(name: string, options: StepOptions<never>): StepRules {
   const marked = withMarks(retry);
   const [problem] = retryProblems(marked);
   if (problem !== undefined) throw new TypeError(problem);
+  if (retry?.exhausted !== undefined) {
+    throw new TypeError(
+      "a step can't be held by itself: give retry.exhausted to its handler or job",
+    );
+  }
   const timeoutMs = parseDuration(timeout);
   if (timeout !== undefined && !timeoutMs) {
     throw new TypeError('timeout must be a duration above zero, such as "30s"');

@@ -3,6 +3,7 @@
  * other shards.
  * @module
  */
+import type { VersionGate } from "../../services/versions/version_gate.ts";
 import { reportIfBug } from "../../runtime/caught_bug.ts";
 import type { AttemptOrder } from "../../actors/job/attempt/attempt.ts";
 import type { InlineRun } from "../../handler/inline_runner.ts";
@@ -31,11 +32,12 @@ export interface SubmissionsOptions extends SubmissionDeps, Pick<RefusalDeps, "e
   readonly retries: ReadonlyMap<string, RetryPolicy>;
   readonly queueOf: QueueOf;
   readonly optionsOf: OptionsOf;
+  readonly versions: VersionGate;
 }
 
 /** The parser of submissions, and the handler of relays. */
 export function submissionsOf(
-  { config, retries, queueOf, optionsOf, quotas, ...deps }: SubmissionsOptions,
+  { config, retries, queueOf, optionsOf, quotas, versions, ...deps }: SubmissionsOptions,
 ): {
   readonly defaults: JobDefaults;
   readonly read: ReadSubmission;
@@ -47,13 +49,14 @@ export function submissionsOf(
 } {
   const { retention } = config;
   const valueBytesMax = config.limits.valueKiB * 1024;
-  const defaults = {
+  const defaults: JobDefaults = {
     retention,
     valueBytesMax,
     retryOf: (name: string) => retries.get(name),
     inheritsPriority: config.jobs.finishStartedFirst,
     queueOf,
     optionsOf,
+    allows: (feature) => versions.allows(feature),
   };
   return {
     defaults,

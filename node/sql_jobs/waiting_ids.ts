@@ -59,6 +59,7 @@ export function withWaitingIds(
     // A job whose end is being published is the latest of its id, and needs no read.
     get: (id) => feed.publishing?.ended && feed.publishing.jobId === id ? jobs.get(id) : get(id),
     amend: (id, amendment, asked) => onceTaken(id, () => jobs.amend(id, amendment, asked)),
+    complete: (id, request) => onceTaken(id, () => jobs.complete(id, request)),
     logs: (id, query) => onceTaken(id, () => jobs.logs(id, query)),
     steps: (id, range) => onceTaken(id, () => jobs.steps(id, range)),
     timeline: (id) => onceTaken(id, () => jobs.timeline(id)),

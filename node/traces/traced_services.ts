@@ -58,6 +58,7 @@ function tracedJobs(traces: SpanMaker, jobs: JobService): JobService {
     command: "passes",
     update: "passes",
     amend: "passes",
+    complete: "passes",
     purge: "passes",
     bulk: "passes",
     logs: "passes",

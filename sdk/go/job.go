@@ -64,6 +64,9 @@ type Job struct {
 	// RetryingGroup is the failure group of a job that waits for a retry, its own or a step's. Error says why.
 	RetryingGroup string `json:"retryingGroup"`
 
+	HeldSince   time.Time `json:"heldSince"`   // zero unless it is held. Error says why
+	CompletedBy string    `json:"completedBy"` // empty unless it was completed by hand
+
 	// The other options that it was submitted with. Each is zero if the job doesn't have it.
 	Retry            JobRetry          `json:"retry"`
 	Timeout          Milliseconds      `json:"timeout"`
@@ -105,6 +108,8 @@ type JobRetry struct {
 	On       []string     `json:"on"`
 	NotOn    []string     `json:"notOn"`
 	Inherit  []string     `json:"inherit"` // the rules that follow its handler
+
+	Exhausted string `json:"exhausted"` // empty unless the job has its own
 }
 
 // JobSLA is the [SLA] of a [Job].

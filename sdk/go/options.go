@@ -62,6 +62,9 @@ type Retry struct {
 	On       []string      // retries only errors of these names, or that wrap such errors; see Named
 	NotOn    []string      // never retries errors of these names, or that wrap such errors
 
+	// Exhausted is ExhaustedFail or ExhaustedHold; the default is its handler's, or ExhaustedFail. Not for a step.
+	Exhausted string
+
 	// In a job's own Retry, a zero value means its handler's rule, unless it has NoInherit and not Inherit.
 	Inherit, NoInherit bool
 }
@@ -272,6 +275,7 @@ func (r *Retry) fields() object {
 	set(fields, "factor", r.Factor)
 	set(fields, "max", millis(r.Max))
 	set(fields, "jitter", r.Jitter)
+	set(fields, "exhausted", r.Exhausted)
 	if r.Inherit || r.NoInherit {
 		fields["inherit"] = r.Inherit
 	}

@@ -8,6 +8,12 @@ const (
 	BackoffFixed       = "fixed"       // each wait is Base
 )
 
+// The values of [Retry].Exhausted, which decides about a job that gets no further attempt.
+const (
+	ExhaustedFail = "fail"
+	ExhaustedHold = "hold" // it waits for a person to retry, complete or cancel it, unless NotOn lists its error
+)
+
 // The values of [Unique].OnConflict, which decides about a submission while another job has its key.
 const (
 	OnConflictReject   = "reject"    // a RefusedError with the Status 409; the default of Submit

@@ -141,6 +141,8 @@ func (r *Retry) check() error {
 		return fmt.Errorf("its Retry.Factor must be from 1 to %d, but is %v", retryFactorMax, r.Factor)
 	case r.Jitter != nil && !(*r.Jitter >= 0 && *r.Jitter <= 1):
 		return errors.New("its Retry.Jitter must be from 0 to 1")
+	case r.Exhausted != "":
+		return errors.New("its Retry.Exhausted is only for jobs and handlers")
 	case r.Inherit:
 		return errors.New("its Retry.Inherit is only for jobs")
 	}

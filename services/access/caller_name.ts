@@ -34,6 +34,7 @@ function jobsWithCallerName(jobs: JobService, by: string): JobService {
       ),
     command: (id, command, terms) => jobs.command(id, command, { ...terms, by }),
     update: (id, changes, asked) => jobs.update(id, changes, { ...asked, by }),
+    complete: (id, request) => jobs.complete(id, { ...request, by }),
     amend: (id, amendment, asked) => jobs.amend(id, amendment, { ...asked, by }),
     bulk: (request) => jobs.bulk({ ...request, by }),
     get: "passes",

@@ -88,6 +88,10 @@ function limitedJobs(
       await demandOf(id, (spec) => isControlAmendment(spec, amendment));
       return await jobs.amend(id, amendment, asked);
     },
+    complete: async (id, request) => {
+      await demandOf(id);
+      return await jobs.complete(id, request);
+    },
     signal: async (id, signal) => {
       await demandOf(id);
       return await jobs.signal(id, signal);

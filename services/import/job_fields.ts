@@ -17,6 +17,7 @@ export const JOB_FIELDS = {
   "retry.jitter": "number",
   "retry.on": "list",
   "retry.notOn": "list",
+  "retry.exhausted": "text",
   "timeout": "text",
   "expires": "time",
   "sla": "json",
@@ -134,6 +135,13 @@ export const JOB_FIELD_OPTIONS = {
     what: "never retry errors with these names; may be repeated",
     field: "retry.notOn",
     form: "list",
+  },
+  "retry-exhausted": {
+    type: "string",
+    takes: "fail|hold",
+    what: "with hold, the job waits for a person instead of failing, unless notOn lists its error",
+    field: "retry.exhausted",
+    form: "text",
   },
   "timeout": {
     type: "string",

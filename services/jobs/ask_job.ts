@@ -37,6 +37,8 @@ function bringsData(message: JobMessage): boolean {
     }
     case "retry":
       return message.payload !== undefined;
+    case "complete":
+      return message.result !== "null";
     case "rerun":
     case "copy-history":
       return true;

@@ -3,7 +3,7 @@
  * @module
  */
 import { isBlockedBy } from "../../actors/job/blockers.ts";
-import { isHeld } from "../../actors/job/failure/hold.ts";
+import { isExhausted, isHeld } from "../../actors/job/failure/hold.ts";
 import type { JobState } from "../../actors/job/state.ts";
 import { unreadByKey } from "../../actors/job/waits/key_signal_state.ts";
 import { NEVER_MS } from "../../actors/job/waits/state.ts";
@@ -12,6 +12,7 @@ import type { CommandOutcome, JobRecord } from "./requests.ts";
 /** For the sender of a signal that this job has got; undefined: the job is neither delayed nor held. */
 export function whyNotReadSoon({ id, job }: JobRecord, nowMs: number): string | undefined {
   const stays = `the signal stays in the mailbox of the job ${id} for now, because that job`;
+  if (isExhausted(job)) return `${stays} is held instead of failed: retry, complete or cancel it`;
   if (isHeld(job)) {
     return `${stays} is held: its handler's code doesn't fit its history. Its error says what to do`;
   }

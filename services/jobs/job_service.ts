@@ -36,6 +36,7 @@ import { ifReadable, UNKNOWN_KIND, UnreadableRecord } from "../../runtime/unread
 import type {
   BulkRequest,
   CommandOutcome,
+  CompletionRequest,
   JobListQuery,
   JobRecord,
   RequestedBy,
@@ -51,6 +52,7 @@ import { withBlockingJobs } from "./blocking_jobs.ts";
 import { applyToAll, type BulkResult, type ChosenJob } from "./bulk/bulk.ts";
 import { delayOf, warningsOfTime } from "./bulk/choice.ts";
 import { unknownAfter } from "./bulk/refusals.ts";
+import { prepareCompletion } from "./completion.ts";
 import { mapConcurrently } from "./concurrently.ts";
 import type { FlowWait } from "./in_flow/upfront_order.ts";
 import { type FlowOrder, orderOf, retryInOrder } from "./in_flow/in_order.ts";
@@ -97,7 +99,7 @@ import { refusalOfChild } from "./standing.ts";
 import { refusalOfUndoneChild } from "./undone_child.ts";
 import { prepareAmendment } from "./amendment.ts";
 import { retakeUniqueKey } from "./unique_retry.ts";
-import type { VersionGate } from "../versions/version_gate.ts";
+import { NEEDS_UPGRADE, type VersionGate } from "../versions/version_gate.ts";
 
 /** What the service needs of the node. */
 export interface JobServiceDeps extends SubmissionDeps {
@@ -295,8 +297,20 @@ class Jobs implements JobService {
     return await this.#ask(id, { kind: "retry", ...terms, ...renewed, ...wait, ...cleared });
   }
 
+  async complete(id: string, request: CompletionRequest): Promise<CommandOutcome> {
+    if (!isJobId(id)) return { kind: "missing" };
+    const prepared = await prepareCompletion(this.#deps, id, request);
+    if ("kind" in prepared) return prepared;
+    const outcome = await this.#ask(id, prepared.message);
+    return outcome.kind === "done" ? { ...outcome, warnings: prepared.warnings } : outcome;
+  }
+
   async update(id: string, changes: JobChanges, asked: RequestedBy = {}): Promise<CommandOutcome> {
     const askedAtMs = this.#deps.clock.wallMs();
+    if (changes.exhausted !== undefined && !this.#deps.versions.allows("exhausted")) {
+      const state = (await this.get(id))?.job.state;
+      if (state) return { kind: "refused", state, why: `retry.exhausted ${NEEDS_UPGRADE}` };
+    }
     const refusal = isJobId(id) && await refusalOfMove(this.#deps, id, { changes, ...asked });
     if (refusal) return refusal;
     await this.#reserveChange(id, { ...changes, ...asked });

@@ -124,6 +124,16 @@ export interface RetryOptions extends RequestedBy {
   readonly ifVersion?: number;
 }
 
+/** A completion by hand. */
+export interface CompletionRequest extends RequestedBy {
+  /** JSON text. */
+  readonly result: string;
+  /** Its Idempotency-Key. */
+  readonly key?: string | undefined;
+  /** The jobs that its stored steps have submitted are never created. */
+  readonly dropsSubmissions?: boolean | undefined;
+}
+
 /** A command on all jobs of a filter. */
 export interface BulkRequest extends Omit<RetryOptions, "payload" | "atMs" | "ifVersion"> {
   readonly filter: JobFilter;

@@ -20,6 +20,7 @@ import type { PurgeOutcome } from "./purge.ts";
 import type {
   BulkRequest,
   CommandOutcome,
+  CompletionRequest,
   JobListQuery,
   JobRecord,
   RequestedBy,
@@ -307,6 +308,8 @@ export interface JobService {
     command: "cancel" | "revoke" | "retry" | "run-now",
     terms?: RetryOptions,
   ): Promise<CommandOutcome>;
+  /** Ends a job that isn't running, as if its handler had returned this result. */
+  complete(id: string, request: CompletionRequest): Promise<CommandOutcome>;
   /** Changes a job that waits. */
   update(id: string, changes: JobChanges, asked?: RequestedBy): Promise<CommandOutcome>;
   /** Writes to a job in any state. */

@@ -11,6 +11,7 @@
  * @module
  */
 import { isMarker } from "../../actors/job/attempt/waits.ts";
+import { isExhausted } from "../../actors/job/failure/hold.ts";
 import { ownJob } from "../../actors/job/ownership.ts";
 import type { JobState } from "../../actors/job/state.ts";
 import {
@@ -117,7 +118,7 @@ export class Standings {
     if (ended === undefined) return "orphan";
     if (ended.detached) return hasOutlived(job, parent.job) ? "own" : "counted";
     if (base === undefined) return "handled";
-    if (parent.job.state !== "failed") return "counted";
+    if (parent.job.state !== "failed" && !isExhausted(parent.job)) return "counted";
     const entries = entriesOf(parent.job, lines);
     const fanOut = entries.find(({ kind, name, turn }) =>
       kind === "each" && name === ended.name && turn === ended.turn

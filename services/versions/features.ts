@@ -5,6 +5,10 @@
  * store. Each release empties the table, because no node from before the previous release can join.
  * @module
  */
+import { decodeFlow, FLOW_KIND, readFlowJob } from "../../actors/flow/codec.ts";
+import { isExhausted } from "../../actors/job/failure/hold.ts";
+import { decodeSchedule, SCHEDULE_KIND } from "../../actors/schedule/codec.ts";
+import { jobsOf } from "../../actors/schedule/run/run.ts";
 import { decodeJob, JOB_KIND } from "../../actors/job/codec.ts";
 import { keepsSignals } from "../../actors/job/waits/key_signal_state.ts";
 import { decodeWebhook, needsRound, WEBHOOK_KIND } from "../../actors/webhook/codec.ts";
@@ -27,6 +31,40 @@ export interface Feature {
 export const FEATURES = {
   submitOrder: { title: "the order of submissions in the step reports of workers" },
   handledChildren: { title: "failed children that are left out of the inbox and of alerts" },
+  completion: { title: "completing a job by hand" },
+  exhausted: {
+    title: "jobs with their own retry.exhausted, or that are held by their handler's",
+    stored: {
+      kind: JOB_KIND,
+      preventsRollback(snapshot) {
+        const job = decodeJob(snapshot);
+        return job.spec.exhausted !== undefined || isExhausted(job);
+      },
+      advice: "let these jobs end, and purge those that have the option",
+    },
+  },
+  exhaustedInFlows: {
+    title: "flows whose jobs have retry.exhausted",
+    stored: {
+      kind: FLOW_KIND,
+      preventsRollback(snapshot) {
+        const { spec: { nodes, callback }, createdAtMs } = decodeFlow(snapshot);
+        return [...nodes.map(({ job }) => job), ...callback ? [callback] : []].some((job) =>
+          readFlowJob(job, { createdAtMs, nowMs: createdAtMs }).exhausted !== undefined
+        );
+      },
+      advice: "let these flows end, and purge them",
+    },
+  },
+  exhaustedInSchedules: {
+    title: "schedules whose jobs have retry.exhausted",
+    stored: {
+      kind: SCHEDULE_KIND,
+      preventsRollback: (snapshot) =>
+        jobsOf(decodeSchedule(snapshot).spec).some(({ exhausted }) => exhausted !== undefined),
+      advice: "remove the option from these schedules",
+    },
+  },
   // The previous release reads the following, but never finishes them. So they need no gate.
   keptSignals: {
     title: "signals that an ended job keeps for the next job of its key",

@@ -16,6 +16,13 @@ export interface NodeVersion {
   readonly version: string | null;
 }
 
+/** As {@link VersionGate.allows}. */
+export type Allows = (feature: FeatureName) => boolean;
+
+/** The end of a refusal while the gate is closed. */
+export const NEEDS_UPGRADE =
+  "can't be used until every node of the cluster has been upgraded: see orrery nodes";
+
 export class VersionGate {
   /** `others` must be cheap. It returns undefined until the store's sessions have been read. */
   constructor(private readonly others: () => readonly NodeVersion[] | undefined) {}

@@ -193,6 +193,7 @@ export class SimProcess {
       report: () => [],
       pauses: new NamedPauses(),
       runsAtMostOnce: () => false,
+      declaresHold: () => false,
       maxPostponementsOf: () => undefined,
       collects: () => false,
       cancelAfterOf: () => undefined,

@@ -33,11 +33,12 @@ export const ITEM_OPTIONS = {
   "collect.key": key(({ collect }) => collect.key),
 
   "priority": separates(({ priority }) => priority),
-  "retry": separates(({ retry }) =>
-    ownRulesOf(retry).map((
+  "retry": separates(({ retry, exhausted }) => [
+    ...ownRulesOf(retry).map((
       [rule, value],
-    ) => [rule, typeof value === "object" ? setOf(value) : value])
-  ),
+    ) => [rule, typeof value === "object" ? setOf(value) : value]),
+    ...exhausted === undefined ? [] : [["exhausted", exhausted]],
+  ]),
   "timeout": separates(({ timeoutMs }) => timeoutMs),
   "sla": separates(({ sla }) => [sla.startWithinMs, sla.finishWithinMs, sla.succeedWithinMs]),
   "delivery": separates(({ delivery, hasOwnDelivery }) => [delivery, hasOwnDelivery]),

@@ -17,6 +17,7 @@
 import { isBlockedBy } from "../blockers.ts";
 import { isOvertaken } from "../call_order.ts";
 import { newJob } from "../codec.ts";
+import { AWAITS_PERSON, isExhausted } from "../failure/hold.ts";
 import { withTimes } from "./respec.ts";
 import type { JobSpec } from "../spec.ts";
 import { isUntouched, isWaiting } from "../start.ts";
@@ -29,7 +30,9 @@ import { isInStepBackoff, withBackoffsEndingBy } from "../waits/step_backoff.ts"
 export function cancel(job: JobState, context: CommandContext): JobStep {
   const { nowMs } = context;
   if (isWaiting(job.state)) {
-    return transitionTo(job, { state: "cancelled", finishedAtMs: nowMs, waiting: null }, { nowMs });
+    const timed = isExhausted(job) && { runAtMs: nowMs };
+    const patch = { state: "cancelled", finishedAtMs: nowMs, waiting: null, ...timed } as const;
+    return transitionTo(job, patch, { nowMs });
   }
   if (job.running === null) return refused(job, `the job is already ${job.state}`);
   const reply = { kind: "stopping" } as const;
@@ -68,6 +71,7 @@ export function revoke(job: JobState, context: CommandContext): JobStep {
 /** `run-now`: see the table. */
 export function runNow(job: JobState, { nowMs }: CommandContext, atMs = 0): JobStep {
   if (job.state === "pending") return unchanged(job);
+  if (isExhausted(job)) return refused(job, AWAITS_PERSON); // (job.EX1)
   if (!isWaiting(job.state)) {
     return refused(
       job,

@@ -8,12 +8,12 @@
  * Intuition: repeating a retry whose answer was lost must not run a job twice that has completed meanwhile, so a
  * completed one runs again only on an explicit request. That is another run: it has its own steps and another
  * idempotency key, or receivers would take it for a repetition.
- * Not here: held jobs (retry_held.ts).
+ * Not here: jobs that are held for a mismatch (retry_held.ts).
  * @module
  */
 import { isUnreleased } from "../blockers.ts";
 import { undismissed } from "../failure/dismiss.ts";
-import { isHeld } from "../failure/hold.ts";
+import { isExhausted, isHeld, released } from "../failure/hold.ts";
 import { withoutKeptPlace } from "../kept_place.ts";
 import type { RetryWish } from "../messages.ts";
 import { resetPostponements } from "../postponements.ts";
@@ -35,9 +35,10 @@ import { isPassingOn, PASSING_ON, unreadByKey } from "../waits/key_signal_state.
 
 /** `retry`: see the table. A new budget of attempts, from now; payload and parents may be replaced. */
 export function retry(job: JobState, context: CommandContext, wish: RetryWish = {}): JobStep {
-  if (wish.acceptChange || isHeld(job)) return retryHeld(job, context, wish);
+  const isLikeFailed = isExhausted(job) && !wish.fromStart; // (job.EX1)
+  if (wish.acceptChange || isHeld(job) && !isLikeFailed) return retryHeld(job, context, wish);
   const { parents, payload = job.spec.payload, fromStart = false, atMs = 0 } = wish;
-  const refusal = refusalOfRetry(job, wish);
+  const refusal = isLikeFailed ? undefined : refusalOfRetry(job, wish);
   if (refusal !== undefined) return refusal;
   const { nowMs } = context;
   const asked = { ...job.spec, payload, ...(parents !== undefined && { parents }) };
@@ -48,11 +49,11 @@ export function retry(job: JobState, context: CommandContext, wish: RetryWish = 
   const spec = fromStart && !isUnreleased(job)
     ? dueAt(isEarly ? lasting : withoutKeptPlace(lasting), runAtMs)
     : lasting;
-  const step = transitionTo({ ...unsuspected(undismissed(job)), spec }, {
+  const step = transitionTo({ ...unsuspected(undismissed(released(job))), spec }, {
     state: isEarly || atMs > nowMs ? "scheduled" : "pending",
     runAtMs,
     ...newBudget(job),
-    ...(fromStart ? freshRun(job) : afterUndo(job, nowMs)),
+    ...(fromStart ? freshRun(job) : !isLikeFailed && afterUndo(job, nowMs)),
   }, { nowMs });
   const isOther = payload !== job.spec.payload || parents !== undefined ||
     spec.expiry !== job.spec.expiry;

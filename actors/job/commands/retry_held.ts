@@ -2,7 +2,7 @@
  * RetryHeld: tries a held job now, and lets it go on with changed code if an operator accepts the change.
  * @module
  */
-import { changeOf, hasHold, isHeld } from "../failure/hold.ts";
+import { changeOf, hasHold, isExhausted, isHeld } from "../failure/hold.ts";
 import type { RetryWish } from "../messages.ts";
 import { type JobState, LOG_STREAM } from "../state.ts";
 import { type CommandContext, type JobStep, refused, transitionTo } from "../step.ts";
@@ -17,6 +17,12 @@ export function retryHeld(job: JobState, context: CommandContext, wish: RetryWis
   if (!isHeld(job)) {
     const hint = hasHold(job) ? ": it is being tried again, so wait for the outcome" : "";
     return refused(job, `only a held job has a change to accept; this one is ${job.state}${hint}`);
+  }
+  if (isExhausted(job)) {
+    const why = wish.fromStart
+      ? "a held job can't be retried from the start: cancel it first, which undoes its steps"
+      : "the job is held instead of failed, and has no change to accept: retry it without acceptChange";
+    return refused(job, why);
   }
   if (wish.fromStart || (wish.payload ?? wish.parents) !== undefined) {
     return refused(

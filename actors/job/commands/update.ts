@@ -16,6 +16,7 @@ import { whyNotReplaced } from "../collect/list.ts";
 import { asksForRetries, changedPolicy, inheritedValues } from "../retry_policy.ts";
 import { cancelAtMs } from "../deadlines/cancel_time.ts";
 import { expiresAtMs } from "../deadlines/expiry.ts";
+import { AWAITS_PERSON, isExhausted } from "../failure/hold.ts";
 import { dueAt, withFormerPayload, withoutExpiry, withTimes } from "./respec.ts";
 import type { JobChanges, JobSpec, RetryPolicy } from "../spec.ts";
 import { isUntouched, isWaiting } from "../start.ts";
@@ -29,6 +30,7 @@ export function update(job: JobState, changes: JobChanges, context: ReducerConte
     const hint = job.finishedAtMs === null ? "wait for it to finish, or cancel it" : "retry it";
     return refused(job, `only a waiting job can be changed; this one is ${job.state}: ${hint}`);
   }
+  if (isExhausted(job)) return refused(job, AWAITS_PERSON); // (job.EX1)
   if (changes.runAtMs !== undefined && isBlockedBy(job, "waits")) {
     return refused(job, "the job's handler is waiting, so its time can't be changed");
   }

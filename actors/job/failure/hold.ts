@@ -5,12 +5,13 @@
  * steps for good. A hold lasts from the first mismatch until an attempt ends in another way.
  *
  * Invariant: job.J26. A mismatch uses no attempt, and changes none of the job's steps, waits, signals and children.
- * Not here: accepting a change (commands/retry_held.ts), holding a suspended job (waits/passed_over.ts).
+ * Not here: accepting a change (commands/retry_held.ts), holding a suspended job (waits/passed_over.ts), or one that
+ * would fail (exhaustion.ts).
  * @module
  */
 import { type ErrorReport, REPLAY_MISMATCH } from "../attempt/error.ts";
 import type { AttemptRecord, JobState } from "../state.ts";
-import { NO_WAITS } from "../waits/state.ts";
+import { NEVER_MS, NO_WAITS } from "../waits/state.ts";
 
 /** The bounds of the delay before the next try, ms. */
 const DELAY_MS_MIN = 5_000;
@@ -40,8 +41,23 @@ export function hasHold({ waits, finishedAtMs }: JobState): boolean {
 
 /** Tells whether users see the job as held. A running one is not: it may be long past the mismatch. */
 export function isHeld(job: JobState): boolean {
-  return hasHold(job) && job.running === null && isMismatch(job.error);
+  return hasHold(job) && job.running === null && (isMismatch(job.error) || isExhausted(job));
 }
+
+/** Tells whether the job is held instead of failed. It has no due time, so only a person lets it go on. */
+export function isExhausted(
+  { state, runAtMs }: Partial<Pick<JobState, "state" | "runAtMs">>,
+): boolean {
+  return state === "retrying" && runAtMs === NEVER_MS;
+}
+
+/** Tells whether the job has finished, or is held instead of failed. */
+export function hasStopped(job: JobState): boolean {
+  return job.finishedAtMs !== null || isExhausted(job);
+}
+
+/** Why such a job refuses what would start or change a waiting one. */
+export const AWAITS_PERSON = "the job is held instead of failed: retry, complete or cancel it";
 
 /** Null: the job is not held. */
 export function heldSinceMs(job: JobState): number | null {
@@ -49,8 +65,8 @@ export function heldSinceMs(job: JobState): number | null {
 }
 
 /** The change that an operator may accept for a held job; undefined: there is none. */
-export function changeOf({ error }: JobState): string | undefined {
-  const change = error?.details?.change;
+export function changeOf(job: JobState): string | undefined {
+  const change = isExhausted(job) ? undefined : job.error?.details?.change;
   const isValid = typeof change === "string" && change !== "" && change.length <= CHANGE_CHARS_MAX;
   return isValid ? change : undefined;
 }

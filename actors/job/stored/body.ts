@@ -24,6 +24,7 @@ const WHAT = "job body";
  * w who is told of its end · l flow · a outcomes of its parents there · v succeed within ms · D cancel after ms ·
  * i span of its submission · u expires after ms · h expires at, ms · b job that submitted it ·
  * L limits of the key that asked for it [waiting jobs, handlers] · O its list is open [ids of its items, lines, bytes].
+ * E retry.exhausted: 1 hold, 0 fail.
  * Annotations: m namespaces of that key · j who submitted it · h the retry rule is not the job's own. They are also
  * read as fields. Only annotations: d metadata · t trace context · c origin of the concurrency key ·
  * u unique key · o the delivery is its own · i inherited retry rules · p most postponements · n order of its call from SQL ·
@@ -31,7 +32,7 @@ const WHAT = "job body";
  * q it keeps its place · V the variant of an item ·
  * A it is an attached call · P it follows a priority. Not to be used again: M, T.
  */
-const KNOWN = new Set("nqprytszogkcxfedwlaviuhbmjLOD_");
+const KNOWN = new Set("nqprytszogkcxfedwlaviuhbmjLODE_");
 /**
  * a attempts · b base ms · f factor · m max ms · j jitter · x fixed · o on · n not on · h not the job's own.
  * An empty one is the default, as the job's own.
@@ -48,6 +49,7 @@ export function encodeBody(spec: JobSpec, createdAtMs: number): string {
   if (spec.priority !== 0) options.p = spec.priority;
   if (spec.runAtMs - createdAtMs) options.r = spec.runAtMs - createdAtMs;
   if (retry !== RETRY_DEFAULT) options.y = encodeRetry(retry);
+  if (spec.exhausted !== undefined) options.E = spec.exhausted === "hold" ? 1 : 0;
   if (spec.timeoutMs !== null) options.t = spec.timeoutMs;
   if (sla.startWithinMs !== null) options.s = sla.startWithinMs;
   if (sla.finishWithinMs !== null) options.z = sla.finishWithinMs;
@@ -137,6 +139,7 @@ export function decodeBody(text: string, createdAtMs: number): JobSpec {
     traceId: fields.text("x", null),
     fingerprint: fields.text("f", null),
   };
+  if (fields.raw("E") !== undefined) spec.exhausted = fields.number("E", 0) === 1 ? "hold" : "fail";
   if (scheduleId !== undefined) spec.scheduleId = scheduleId;
   if (lateMs !== undefined) spec.nominalAtMs = runAtMs - lateMs;
   if (observer !== undefined) spec.observer = observer as ActorId;

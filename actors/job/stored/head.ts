@@ -10,12 +10,14 @@
  */
 import { actorId, type InstanceId } from "../../../runtime/ids.ts";
 import type { Mutable } from "../../../runtime/mutable.ts";
+import { withFields } from "../../../runtime/unreadable.ts";
 import type { BegunStep } from "../attempt/step_starts.ts";
 import type { JobSpec } from "../spec.ts";
 import type {
   AssignedWorker,
   AttemptEnd,
   AttemptRecord,
+  Completion,
   JobState,
   JobStateName,
   Place,
@@ -64,6 +66,7 @@ const ENDS: readonly AttemptEnd[] = ["ok", "error", "timeout", "lost", "cancelle
  * G signals by its unique key (state.ts) · C the children that it has left at work [version, ids] ·
  * S its stream (stream/state.ts) · V version of its last event · K the place of its work [time, starts] ·
  * L is taken, and not read · U its failure is handled ·
+ * H its completion by hand (state.ts) ·
  * D from when its sla.cancelAfter counts · E when the late items of its list expire.
  */
 const KNOWN = new Set("yoswclmbfrhpkveaxngzuidFT_");
@@ -116,6 +119,7 @@ function annotationsOf(job: JobState): Record<string, unknown> {
   if (suspicion) notes.t = suspicion.trialMs;
   if (job.changedBy !== undefined) notes.i = job.changedBy;
   if (job.cancelledBy !== undefined) notes.d = job.cancelledBy;
+  if (job.completion !== undefined) notes.H = job.completion;
   if (job.status !== undefined) notes.s = job.status;
   if (job.statusBeforeError !== undefined) notes.f = job.statusBeforeError;
   if (job.begun !== undefined) notes.b = job.begun;
@@ -207,6 +211,9 @@ export function decodeHead(
   if (level !== null) job.suspicion = { level, trialMs: annotations.number("t", 0) };
   if (changedBy !== null) job.changedBy = changedBy;
   if (cancelledBy !== null) job.cancelledBy = cancelledBy;
+  if (annotations.raw("H") !== undefined) {
+    job.completion = withFields(annotations.raw("H") as Completion, { atMs: "number" });
+  }
   if (status !== null) job.status = status;
   if (statusBeforeError !== null) job.statusBeforeError = statusBeforeError;
   if (annotations.raw("g") !== undefined) {

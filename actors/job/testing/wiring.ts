@@ -36,6 +36,7 @@ export const PLAIN_TERMS: JobTerms = {
   hasHandler: () => true,
   isPaused: () => false,
   runsAtMostOnce: () => false,
+  declaresHold: () => false,
   maxPostponementsOf: () => undefined,
   collects: () => false,
   cancelAfterOf: () => undefined,

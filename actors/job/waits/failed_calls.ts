@@ -2,6 +2,7 @@
  * Failed calls: which of its failed children a job's retry runs again, because the handler has not dealt with their errors.
  * @module
  */
+import { hasStopped } from "../failure/hold.ts";
 import { JOURNAL_LINES_MAX } from "../../../runtime/limits.ts";
 import type { ErrorReport } from "../attempt/error.ts";
 import { keyOf } from "../attempt/keys.ts";
@@ -31,9 +32,10 @@ export function callsToReplace(
   return [...failedCalls, ...keyedFailedCalls.filter(({ child }) => child === childIdIn(error))];
 }
 
-/** The calls for which the job has failed: the one whose error it has, and those that failed alongside. Its retry runs them again. */
-export function causesOf({ waits, error, finishedAtMs }: JobState): readonly OpenWait[] {
-  return waits === undefined || finishedAtMs === null ? [] : findCauses(waits, error).failedCalls;
+/** The calls for which the job has failed, or is held instead: the one whose error it has, and those that failed alongside. Its retry runs them again. */
+export function causesOf(job: JobState): readonly OpenWait[] {
+  const { waits, error } = job;
+  return waits !== undefined && hasStopped(job) ? findCauses(waits, error).failedCalls : [];
 }
 
 function findCauses(waits: JobWaits, error: ErrorReport | null) {

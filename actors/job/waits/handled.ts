@@ -15,6 +15,7 @@
  */
 import type { ActorId } from "../../../runtime/ids.ts";
 import { countsAsFailed } from "../deadlines/cancel_time.ts";
+import { hasStopped } from "../failure/hold.ts";
 import type { JobMessage } from "../messages.ts";
 import type { JobState } from "../state.ts";
 import { type JobChange, type JobStep, unchanged, withInserts, withState } from "../step.ts";
@@ -38,7 +39,7 @@ export function markHandled(step: JobStep, { before }: JobChange, terms: Handled
 /** Tells the children for which the job has now failed, and those that it has given up instead of retrying them. */
 export function judgeChildren(step: JobStep, { before, context }: JobChange): JobStep {
   const job = step.state;
-  if (job.waits === undefined || (before.finishedAtMs ?? job.finishedAtMs) === null) return step;
+  if (job.waits === undefined || !hasStopped(before) && !hasStopped(job)) return step;
   const [earlier, present] = [openChildrenOf(before), openChildrenOf(job)];
   const verdicts: Verdict[] = [
     ...present.filter((id) => !earlier.includes(id)).map((child) => ({ child, handled: false })),

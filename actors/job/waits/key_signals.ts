@@ -107,7 +107,9 @@ function mayHaveCome(
 /** Decides who gets the signals that a job leaves at its end, and forgets that when it runs again. */
 export function decideSuccessor(step: JobStep, change: JobChange): JobStep {
   const job = step.state;
-  if (job.keySignals === undefined || job.finishedAtMs === change.before.finishedAtMs) return step;
+  // A failed job that is completed by hand has decided that at its failure.
+  const isAsBefore = (job.finishedAtMs === null) === (change.before.finishedAtMs === null);
+  if (job.keySignals === undefined || isAsBefore) return step;
   const { successor: _, keptAs: _kept, wasStopped, ...keySignals } = job.keySignals;
   if (job.finishedAtMs === null) {
     // Other jobs of its key may have got signals meanwhile, so senders must look for their receipts again.

@@ -23,7 +23,7 @@ import { isChildId, itemId } from "../submitting/child_ids.ts";
 import { draftOfEntry, type Outbox } from "../../outbox/outbox.ts";
 import { AT_ONCE } from "../../outbox/timing.ts";
 import type { JobMessage } from "../messages.ts";
-import { type JobState, LOG_STREAM, type Place } from "../state.ts";
+import { isEnd, type JobState, LOG_STREAM, type Place } from "../state.ts";
 import { type JobStep, withInserts, withState } from "../step.ts";
 import { largeChars, largeInputChars } from "../value_limit.ts";
 import { type ChildEnd, hasFailedBefore, isStopped, isUndoing, type JobWaits } from "./state.ts";
@@ -133,7 +133,7 @@ export function withChildNews(
     if (cancel.length > 0) news = { cancel }; // (waits.W11)
     if (owesSignals(job)) news = { ...news, passOn: id };
     if (isUndoing(job)) news = { ...news, fill: id }; // (waits.U2)
-    else if (parent !== undefined && (before.finishedAtMs === null || isUndoing(before))) {
+    else if (parent !== undefined && (isEnd({ before, after: job }) || isUndoing(before))) {
       const isAtWork = job.spec.callersTurns && (cancel.length > 0 || isWindingDown(job));
       const ended = { parent, end: endOf(id, job), place: job.place };
       news = { ...news, ended: isAtWork ? { ...ended, isWindingDown: true } : ended }; // (waits.W10)
@@ -147,7 +147,7 @@ export function withChildNews(
     if (cancel.length > 0) news = { cancel }; // (waits.W11)
     const itemPages = before.waits?.itemPages;
     if (itemPages !== undefined) news = { ...news, drop: { parent: id, itemPages } }; // (job.J25)
-  } else if (before.finishedAtMs === null) {
+  } else if (before.finishedAtMs === null && job.run !== before.run) {
     const kept = new Set(attachedChildrenOf(waits));
     const cancel = attachedChildrenOf(before.waits).filter((child) => !kept.has(child));
     if (cancel.length > 0) news = { cancel }; // (waits.W11)

@@ -38,6 +38,7 @@ import {
 } from "./outbox.ts";
 import { isRetrying, pacesOf } from "./pace.ts";
 import { verdictOn } from "./handled.ts";
+import { isExhausted } from "../failure/hold.ts";
 import { isHeldParent } from "./held_parent.ts";
 import { readItems, readRepairedItems } from "./repair_driver.ts";
 import { type ChildEnd, fanOutJournalsOf, isUndoing, type Vacancy } from "./state.ts";
@@ -248,7 +249,7 @@ export class ChildNewsDriver {
   async #retryIfAwaited(id: ActorId, { parent: parentId, keepsFailed }: ChildRetry): Promise<void> {
     const [child, before] = await Promise.all([this.#read(id), this.#read(parentId)]);
     const awaited = childrenOf(before?.waits).find((one) => one.id === id);
-    if (awaited === undefined) return;
+    if (awaited === undefined || child && isExhausted(child)) return; // (job.EX1)
     if (child && (staysFinished(child, awaited) || keepsFailed && countsAsFailed(child))) { // (waits.W12)
       return await this.#tellParent(parentId, [endOf(id, child)], { isRetry: true });
     }

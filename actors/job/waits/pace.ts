@@ -6,13 +6,15 @@
  * So a lost order only costs time, and a node that knows nothing of this starts the child.
  *
  * Invariants: waits.MF3. While failed and retrying items together reach `maxFailures`, the fan-out creates no child, and
- * those that haven't started wait. waits.MF4. When it has stopped, a child that waits for a retry fails with its last error.
+ * those that haven't started wait. waits.MF4. When it has stopped, a child that waits for a retry fails with its last error,
+ * or is held instead. A held one counts as retrying.
  * Not here: the parent's counts (children.ts), and the way of the messages (outbox_driver.ts).
  * @module
  */
 import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
 import type { ActorId } from "../../../runtime/ids.ts";
-import { hasHold } from "../failure/hold.ts";
+import { failOrHold, type LastEnd } from "../failure/exhaustion.ts";
+import { hasHold, isExhausted } from "../failure/hold.ts";
 import { isUntouched, isWaiting } from "../start.ts";
 import type { JobState } from "../state.ts";
 import {
@@ -47,12 +49,13 @@ export function pacesOf(waits: JobWaits | undefined): (readonly [child: ActorId,
 
 /** Tells whether an attempt or a step of the job has failed, and the job hasn't got past that yet. */
 export function isRetrying(job: JobState): boolean {
+  if (isExhausted(job)) return true;
   return job.finishedAtMs === null && job.error !== null && !hasHold(job) &&
     (job.counted > 0 || job.waits?.backoffs !== undefined);
 }
 
 /** `pace`: the order of its fan-out. */
-export function takePace(job: JobState, pace: Pace, { nowMs }: ReducerContext): JobStep {
+export function takePace(job: JobState, pace: Pace, { nowMs, terms }: LastEnd): JobStep {
   if (pace === "wait") {
     return isUntouched(job) && !job.putOff ? putOff(job, nowMs) : unchanged(job); // (waits.MF3)
   }
@@ -62,14 +65,13 @@ export function takePace(job: JobState, pace: Pace, { nowMs }: ReducerContext): 
     return transitionTo(withoutPutOff(job), { state, runAtMs }, { nowMs });
   }
   if (pace === "go" || !waitsForRetry(job)) return unchanged(job);
-  const patch = { state: "failed", finishedAtMs: nowMs, waiting: null } as const; // (waits.MF4)
   const line = `${new Date(nowMs).toISOString()} the job is not retried, because its fan-out ` +
     "has reached maxFailures";
-  return withLogLine(transitionTo(job, patch, { nowMs }), line);
+  return withLogLine(failOrHold(job, { waiting: null }, { nowMs, terms }), line); // (waits.MF4)
 }
 
 function waitsForRetry(job: JobState): boolean {
-  if (!isWaiting(job.state) || !isRetrying(job)) return false;
+  if (!isWaiting(job.state) || !isRetrying(job) || isExhausted(job)) return false;
   const outcome = job.attempts.at(-1)?.outcome;
   return outcome === "error" || outcome === "timeout" || isInStepBackoff(job);
 }

@@ -100,6 +100,7 @@ export class SubmissionParser {
       valueBytesMax: this.defaults.valueBytesMax,
       queueOf: this.defaults.queueOf,
       optionsOf: this.defaults.optionsOf,
+      allows: this.defaults.allows,
       takesItems: true,
       caller,
       traceId,

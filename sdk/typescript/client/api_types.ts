@@ -637,6 +637,26 @@ export interface paths {
         readonly patch?: never;
         readonly trace?: never;
     };
+    readonly "/job/{id}/complete": {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        readonly get?: never;
+        readonly put?: never;
+        /**
+         * Complete a waiting, held or failed job by hand
+         * @description The job ends as if its handler had returned the result, so its parent, flow and key go on. The rest of its handler never runs, and its attached children are cancelled.
+         */
+        readonly post: operations["completeJob"];
+        readonly delete?: never;
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
     readonly "/schedules": {
         readonly parameters: {
             readonly query?: never;
@@ -2150,7 +2170,9 @@ export interface components {
             };
             /** @description The failure group of a job that waits for a retry, its own or a step's. */
             readonly retryingGroup: string | null;
-            /** @description Set while the job is held, because its code doesn't fit its history. */
+            /** @description Only if it was completed by hand: by whom, or `(anonymous)` without a key. */
+            readonly completedBy?: string;
+            /** @description Set while the job is held: because its code doesn't fit its history, or by retry.exhausted. */
             readonly heldSince: string | null;
             readonly progress: number | null;
             /** @description What its handler has last given to ctx.status, or null. */
@@ -2300,6 +2322,11 @@ export interface components {
                 readonly jitter: number;
                 readonly on: readonly string[];
                 readonly notOn: readonly string[];
+                /**
+                 * @description Only if the job has its own. Otherwise its handler's applies.
+                 * @enum {string}
+                 */
+                readonly exhausted?: "fail" | "hold";
                 /** @description The rules that follow the handler, beside the job's own. */
                 readonly inherit?: readonly ("attempts" | "backoff" | "base" | "factor" | "max" | "jitter" | "on" | "notOn")[];
                 /**
@@ -2568,6 +2595,11 @@ export interface components {
                 readonly jitter: number;
                 readonly on: readonly string[];
                 readonly notOn: readonly string[];
+                /**
+                 * @description Only if the job has its own. Otherwise its handler's applies.
+                 * @enum {string}
+                 */
+                readonly exhausted?: "fail" | "hold";
                 /** @description The rules that follow the handler, beside the job's own. */
                 readonly inherit?: readonly ("attempts" | "backoff" | "base" | "factor" | "max" | "jitter" | "on" | "notOn")[];
             };
@@ -2785,6 +2817,11 @@ export interface components {
             readonly on?: readonly string[];
             /** @description Never retry errors with these names. */
             readonly notOn?: readonly string[];
+            /**
+             * @description With hold, the job waits for a person instead of failing, unless notOn lists its error. Defaults to what its handler declares, or fail.
+             * @enum {string}
+             */
+            readonly exhausted?: "fail" | "hold";
             /** @description Take the other retry rules from the handler, as a new job does by default. A list names the rules to take. */
             readonly inherit?: boolean | readonly ("attempts" | "backoff" | "base" | "factor" | "max" | "jitter" | "on" | "notOn")[];
         };
@@ -3669,6 +3706,12 @@ export interface components {
             readonly releaseUniqueKey?: boolean;
             /** @description Its next attempt starts when its parents in upfront flows let it. */
             readonly awaitParents?: boolean;
+        };
+        readonly JobCompletion: {
+            /** @description What its handler would have returned: any JSON value. */
+            readonly result: unknown;
+            /** @description Complete it although the jobs that its steps have submitted are never created. */
+            readonly dropSubmissions?: boolean;
         };
         readonly SchedulePage: {
             readonly schedules: readonly components["schemas"]["Schedule"][];
@@ -6181,6 +6224,7 @@ export type QueueUpdate = components['schemas']['QueueUpdate'];
 export type QueueResetRequest = components['schemas']['QueueResetRequest'];
 export type QueuePauseRequest = components['schemas']['QueuePauseRequest'];
 export type JobAmendment = components['schemas']['JobAmendment'];
+export type JobCompletion = components['schemas']['JobCompletion'];
 export type SchedulePage = components['schemas']['SchedulePage'];
 export type ScheduleRequest = components['schemas']['ScheduleRequest'];
 export type JobTemplateRequest = components['schemas']['JobTemplateRequest'];
@@ -7811,6 +7855,53 @@ export interface operations {
                 };
             };
             /** @description awaitParents was set, but the job is in no upfront flow; it still waits for its key; or its retention can't be shortened */
+            readonly 409: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Refused */
+            readonly default: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    readonly completeJob: {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: {
+                /** @description 1 to 255 visible characters; a repetition with this key and result succeeds */
+                readonly "Idempotency-Key"?: string;
+            };
+            readonly path: {
+                readonly id: components["schemas"]["JobId"];
+            };
+            readonly cookie?: never;
+        };
+        readonly requestBody: {
+            readonly content: {
+                readonly "application/json": components["schemas"]["JobCompletion"];
+            };
+        };
+        readonly responses: {
+            /** @description Completed */
+            readonly 200: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/json": components["schemas"]["Job"];
+                };
+            };
+            /** @description The job is running, cancelled or completed, undos have run, or its parent has gone on without it */
             readonly 409: {
                 headers: {
                     readonly [name: string]: unknown;

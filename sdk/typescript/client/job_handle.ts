@@ -341,6 +341,31 @@ export class JobHandle<Payload = unknown, Result = unknown> {
     return job;
   }
 
+  /**
+   * Ends a waiting, held or failed job as if its handler had returned `result`, so its parent, flow and key go on. Calls
+   * with the same result and `idempotencyKey` count once, and so do the client's own retries.
+   */
+  async complete(
+    result: Result,
+    { dropSubmissions, idempotencyKey = newKey(), signal }: CallOptions & {
+      /** Complete it although the jobs that its steps have submitted are never created. */
+      readonly dropSubmissions?: boolean | undefined;
+      readonly idempotencyKey?: string | undefined;
+    } = {},
+  ): Promise<Job<Payload, Result>> {
+    const job = await this.#ask({
+      method: "POST",
+      path: `${this.#commandPath}/complete`,
+      json: { result: result ?? null, dropSubmissions },
+      headers: { "idempotency-key": idempotencyKey },
+      signal,
+    });
+    for (const text of job.warnings ?? []) {
+      console.warn(`orrery: job ${this.id} was completed, but ${text}`);
+    }
+    return job;
+  }
+
   /** Changes a job that waits; refused when it has started or is over. */
   async update(
     changes: JobUpdate<Payload>,
@@ -475,6 +500,7 @@ checkMethods(JobHandle.prototype, { title: "job" }, {
     onlyItems: true,
     onlyFailed: true,
   }],
+  complete: [VALUE, { ...SIGNAL, dropSubmissions: true, idempotencyKey: true }],
   update: [VALUE, SIGNAL],
   amend: [VALUE, SIGNAL],
   purge: [{ ...SIGNAL, descendants: true, onWarning: true }],

@@ -150,6 +150,14 @@ export class NamespacedJobs implements JobService {
     return await this.jobs.amend(id, amendment, this.#requestedBy);
   }
 
+  async complete(
+    id: string,
+    request: Parameters<JobService["complete"]>[1],
+  ): Promise<CommandOutcome> {
+    if (await this.get(id) === undefined) return { kind: "missing" };
+    return await this.jobs.complete(id, { ...request, ...this.#requestedBy });
+  }
+
   async purge(id: string): ReturnType<JobService["purge"]> {
     if (await this.get(id) === undefined) return { kind: "missing" };
     return await this.jobs.purge(id, this.#requestedBy);

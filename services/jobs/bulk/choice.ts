@@ -10,6 +10,7 @@ import { cancel, hurry, lastActiveMs } from "../../../actors/job/commands/comman
 import { purge } from "../../../actors/job/commands/purge.ts";
 import { isBeforeItsTime, retry } from "../../../actors/job/commands/retry.ts";
 import { setDismissed } from "../../../actors/job/failure/dismiss.ts";
+import { isExhausted } from "../../../actors/job/failure/hold.ts";
 import type { JobState } from "../../../actors/job/state.ts";
 import { type CommandContext, type JobStep, refused } from "../../../actors/job/step.ts";
 import { isChildId, isUndoId } from "../../../actors/job/submitting/child_ids.ts";
@@ -30,7 +31,8 @@ export function isSpared(
     & Pick<BulkRequest, "filter" | "fromStep" | "asOfMs">
     & Partial<Pick<BulkRequest, "command">>,
 ): boolean {
-  if (command === "run" || filter.queued) return lastActiveMs(job) >= asOfMs;
+  const isHeldAgain = isExhausted(job) && !fromStep;
+  if (command === "run" || filter.queued || isHeldAgain) return lastActiveMs(job) >= asOfMs;
   return Math.max(job.createdAtMs, fromStep ? 0 : job.finishedAtMs ?? 0) >= asOfMs;
 }
 

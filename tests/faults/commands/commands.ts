@@ -55,6 +55,10 @@ const FOR_BOTH: Record<string, ForJob> = {
   "run": post("run", ["hurry"]),
   "retry": post("retry", RETRY),
   "resume from": post("retry", RETRY, { resumeFlow: true }),
+  "complete": post("complete", ["cancel", ...RETRY], { result: 7, dropSubmissions: true }, {
+    state: "completed",
+    result: 7,
+  }),
   "purge": post("purge", ["delete"]),
   "move away": patch({ concurrencyKey: "eve" }, []),
   "move back": patch({ queue: QUEUE, concurrencyKey: KEY }, []),

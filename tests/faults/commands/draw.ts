@@ -24,6 +24,7 @@ const OPTIONS: readonly Json[] = [
   { metadata: { shop: "north" } },
   { traceContext: { traceparent: `00-${"1".repeat(32)}-${"2".repeat(16)}-01` } },
   { retry: { factor: 1, on: ["Error"], notOn: ["TypeError"], inherit: true } },
+  { retry: { exhausted: "hold" } },
 ];
 
 const CALLS: readonly Program[] = [

@@ -2,7 +2,16 @@
  * Promises: checks docs/guarantees.md against the jobs that the API shows and the calls of their handlers.
  * @module
  */
-import { expect, heldUndosOf, isOpen, type Job, QUEUE, type Scene, type Start } from "./scene.ts";
+import {
+  expect,
+  heldUndosOf,
+  isExhausted,
+  isOpen,
+  type Job,
+  QUEUE,
+  type Scene,
+  type Start,
+} from "./scene.ts";
 
 /** A job says after a second that it waits for a slot. */
 const SETTLE_MS = 1_200;
@@ -45,6 +54,7 @@ export class Promises {
     const byId = () => new Map(scene.jobs.map((job) => [job.id, job]));
     const before = byId();
     await this.#settle();
+    for (const { id, completedBy } of scene.jobs) if (completedBy) scene.returned.add(id);
     const starts = scene.starts.splice(0);
     const interval = { before, after: byId(), starts };
     for (const start of starts) this.#checkStart(start, interval, may);
@@ -89,6 +99,11 @@ export class Promises {
       !old?.finishedAt || may.includes("repeat"),
       "repeated",
       `${id} ran after its end`,
+    );
+    this.scene.check(
+      !old || !isExhausted(old) || may.includes("repeat"),
+      "held",
+      `${id} ran without a retry`,
     );
     const shownMs = isOpen(old) && old.waitingFor.length === 0 && Date.parse(old.runAt ?? "") || 0;
     const dueMs = Math.max(scene.times.get(id) ?? 0, may.includes("hurry") ? 0 : shownMs);
@@ -217,7 +232,7 @@ export class Promises {
       );
     }
     if (isOpen(job) && state !== "running") {
-      const isExplained = job.waiting !== null || job.waitingFor.length > 0 ||
+      const isExplained = job.waiting !== null || job.waitingFor.length > 0 || isExhausted(job) ||
         Date.parse(job.runAt ?? "") > this.scene.site.nowMs - SETTLE_MS;
       this.scene.check(isExplained, "unexplained", `${id} waits, and doesn't say why`);
     }
@@ -250,6 +265,8 @@ export class Promises {
     } else if (state === "failed") {
       const isOwn = /as planned|cancelled|deleted|maxPostponements/.test(error!.message) ||
         job.delivery === "at-most-once";
+      const isToHold = (job["retry"] as { exhausted?: string }).exhausted === "hold";
+      this.scene.check(!isToHold, "held", `${id} has failed instead of being held`);
       this.scene.check(isOwn, "failed", `${id} has failed: ${error!.message}`);
     }
   }

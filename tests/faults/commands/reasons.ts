@@ -7,6 +7,7 @@ import type { Promises } from "./promises.ts";
 import {
   expect,
   HOUR_MS,
+  isExhausted,
   isOpen,
   jobFor,
   KEY,
@@ -22,6 +23,8 @@ export interface Reason {
   readonly excludes?: readonly string[];
   /** Options of the subject that keep it from its first start. */
   readonly job?: Json;
+  /** Further retry rules of the subject. */
+  readonly retry?: Json;
   /** Its handler does this. */
   readonly wait?: (ctx: HandlerContext, scene: Scene) => unknown;
   /** Runs the jobs that must have begun before anything is held back. */
@@ -128,6 +131,11 @@ export const REASONS: Readonly<Record<string, Reason>> = {
     excludes: ["sleep"],
   },
   "backoff": { wait: (_ctx, scene) => fail(scene), excludes: ["sleep", "signal", "child"] },
+  "exhaustion": {
+    retry: { exhausted: "hold", on: ["RangeError"] },
+    wait: (_ctx, scene) => fail(scene),
+    excludes: ["sleep", "signal", "child"],
+  },
   "postponement": {
     wait: (ctx, scene) => scene.isMended || ctx.postpone("1h"),
     excludes: ["sleep", "signal", "child"],
@@ -202,9 +210,10 @@ export async function impose(
   const flow = reasons.find(({ flow }) => flow)?.flow;
   // An at-most-once job can't ask for retries.
   const attempts = request.delivery === "at-most-once" ? 1 : HOURLY.attempts;
+  const rules = Object.assign({}, request.retry, ...reasons.map(({ retry }) => retry));
   Object.assign(
     request,
-    { retry: { ...request.retry as Json, ...HOURLY, attempts } },
+    { retry: { ...rules, ...HOURLY, attempts } },
     ...reasons.map(({ job }) => job),
   );
   const id = request.debounce ?? request.throttle ?? request.signal ? undefined : "subject";
@@ -310,6 +319,11 @@ export async function lift(
     }
     if (open.some(({ name }) => name === "remote")) await workRemotely(scene, round);
     await promises.check();
+    for (const job of scene.jobs.filter(isExhausted)) {
+      scene.times.delete(job.id);
+      await scene.send(`POST ${pathOf(job)}/retry`);
+      await promises.check(["repeat", "hurry"]);
+    }
     const parent = scene.find("parent");
     if (
       scene.find("subject")?.upfront?.waiting && parent?.finishedAt && parent.state !== "completed"

@@ -50,6 +50,11 @@ export interface SceneOptions extends SiteOptions {
   readonly watch?: (ctx: HandlerContext) => HandlerContext;
 }
 
+/** Tells whether the job is held instead of failed. */
+export function isExhausted({ heldSince, error }: Job): boolean {
+  return Boolean(heldSince) && error?.name !== "ReplayMismatchError";
+}
+
 export class Violation extends Error {
   constructor(readonly rule: string, message: string) {
     super(`${rule}: ${message}`);

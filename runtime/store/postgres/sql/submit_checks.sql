@@ -81,6 +81,8 @@ begin
     end if;
   elsif path = 'retry.backoff' then
     if value not in ('"exponential"', '"fixed"') then perform submit_refuse(path, 'must be exponential or fixed'); end if;
+  elsif path = 'retry.exhausted' then
+    if value not in ('"fail"', '"hold"') then perform submit_refuse(path, 'must be fail or hold'); end if;
   elsif path = 'unique.key' then
     if not submit_matches(value, '.', 255) then perform submit_refuse(path, 'must be a string of 1 to 255 characters'); end if;
   elsif path = 'unique.shared' then

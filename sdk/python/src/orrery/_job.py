@@ -83,6 +83,17 @@ class Job:
         return signals
 
     @property
+    def is_held(self) -> bool:
+        """Its code doesn't fit its history, or it waits for a person instead of failing."""
+        return self.raw.get("heldSince") is not None
+
+    @property
+    def completed_by(self) -> str | None:
+        """Who has completed it by hand."""
+        name: str | None = self.raw.get("completedBy")
+        return name
+
+    @property
     def unique_key(self) -> str | None:
         """The key of its option `unique`."""
         key: str | None = self.raw.get("uniqueKey")

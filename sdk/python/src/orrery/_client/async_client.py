@@ -362,6 +362,18 @@ class AsyncJobHandle(Generic[R]):
             self._calls.retry(self._target, payload, from_start, accept_change, rerun, resume_flow)
         )
 
+    async def complete(
+        self, result: R, *, drop_submissions: bool = False, idempotency_key: str | None = None
+    ) -> Job:
+        """Ends a waiting, held or failed job as if its handler had returned `result`.
+
+        `drop_submissions`: although the jobs that its steps have submitted are never created.
+        Calls with the same result and `idempotency_key` count once, as the client's retries do.
+        """
+        value = result if self._handler is None else self._handler._write_result(result)
+        call = self._calls.complete(self._target, value, drop_submissions, idempotency_key)
+        return await self._client._run(call)
+
     async def run_now(self) -> Job:
         """Runs a scheduled or retrying job now."""
         return await self._client._run(self._calls.run_now(self._target))

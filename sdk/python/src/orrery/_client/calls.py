@@ -430,6 +430,18 @@ class Calls:
     def run_now(self, job_id: str) -> Call[Job]:
         return (yield from self.job("POST", job_id, "/run"))
 
+    def complete(
+        self, job_id: str, result: object, drop_submissions: bool, key: str | None
+    ) -> Call[Job]:
+        key = secrets.token_hex(16) if key is None else check_header(key, "the idempotency key")
+        data = to_bytes({"result": result, "dropSubmissions": drop_submissions}, "the result")
+        path = job_path(job_id) + "/complete"
+        response, _ = yield from self._send("POST", path, data, {"idempotency-key": key}, True)
+        job = read_shown_job(response.body)
+        for warning in job.raw.get("warnings", ()):
+            logger.warning("Job %s was completed, but %s", job_id, warning)
+        return job
+
     def retry(
         self,
         job_id: str,

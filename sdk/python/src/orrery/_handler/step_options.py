@@ -9,7 +9,7 @@ from typing import Any, Literal, TypedDict
 
 from .._protocol.failure import OVERRUN, error_name
 from .._protocol.keys import Key, key_text
-from .._protocol.options import RETRY_RULES, Named, Retry, without_inherit
+from .._protocol.options import RETRY_RULES, Named, Retry, as_for_step
 from .._values.annotations import signature_of
 from .._values.durations import Duration, milliseconds
 from .._values.parsing import parse
@@ -157,6 +157,8 @@ class RetryPolicy:
 
     def __init__(self, option: object) -> None:
         rules = _fields(option, RETRY_RULES, "retry", '{"attempts": 5}')
+        if "exhausted" in rules:
+            raise ValueError("a step can't be held by itself: give exhausted to its handler or job")
         self._attempts = _number(rules, "attempts", 3, 1, 100)
         if self._attempts % 1:
             raise ValueError(f"retry.attempts must be a whole number, not {self._attempts!r}")
@@ -214,7 +216,7 @@ class UndoCall:
         if payload_of is not None and not callable(payload_of):
             raise ValueError("undo.payload must be a function that takes the step's result")
         if "retry" in options:
-            RetryPolicy(without_inherit(options["retry"]))
+            RetryPolicy(as_for_step(options["retry"]))
         return UndoCall(child_request(job, options)[1], payload_of, job)
 
     def payload(self, result: object, stored: str | None) -> tuple[str, str | None]:

@@ -40,6 +40,8 @@ class Retry(TypedDict, total=False):
     jitter: float
     on: Sequence[str | type[BaseException]]
     not_on: Sequence[str | type[BaseException]]
+    exhausted: Literal["fail", "hold"]
+    """With "hold", the job waits for a person instead of failing, unless `not_on` lists its error."""
     inherit: bool
     """Only for a job: the rules that it leaves out are its handler's."""
 
@@ -47,10 +49,11 @@ class Retry(TypedDict, total=False):
 RETRY_RULES = tuple(key for key in Retry.__annotations__ if key != "inherit")
 
 
-def without_inherit(retry: Any) -> Any:
+def as_for_step(retry: Any) -> Any:
+    """A job's rules, without those that a step can't have."""
     if not isinstance(retry, Mapping):
         return retry
-    return {key: value for key, value in retry.items() if key != "inherit"}
+    return {key: value for key, value in retry.items() if key not in ("inherit", "exhausted")}
 
 
 class Unique(TypedDict, total=False):

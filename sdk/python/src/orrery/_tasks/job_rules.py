@@ -8,7 +8,7 @@ from typing import Any
 
 from .._handler.step_options import RetryPolicy
 from .._handler.wait_calls import SIGNAL_NAME
-from .._protocol.options import NOT_BESIDE_SIGNAL, SubmitOptions, camel_case, without_inherit
+from .._protocol.options import NOT_BESIDE_SIGNAL, SubmitOptions, as_for_step, camel_case
 from .._protocol.value_limit import why_too_large
 from .._values.durations import milliseconds, parse_time
 from .._values.json_text import to_text
@@ -130,7 +130,7 @@ def _check_signal(request: Mapping[str, Any], payload: str) -> None:
 
 def retry_policy(rules: Mapping[str, Any]) -> RetryPolicy:
     """Without jitter, so that a test knows when the next attempt is due."""
-    rules = without_inherit(rules)
+    rules = as_for_step(rules)
     return RetryPolicy({snake_case(key): value for key, value in rules.items()} | {"jitter": 0})
 
 

@@ -1,0 +1,87 @@
+/**
+ * Completion: prepares the message that completes a job by hand, unless its result couldn't have its usual effects.
+ *
+ * Not here: what the job itself allows and does (actors/job/commands/complete.ts).
+ * @module
+ */
+import { fingerprint } from "../../actors/alert/ids.ts";
+import { readJournal } from "../../actors/job/attempt/journal_driver.ts";
+import { decodeLine, stepStream } from "../../actors/job/attempt/step_journal.ts";
+import { isRepetition, whyNoCompletion } from "../../actors/job/commands/complete.ts";
+import type { JobMessage } from "../../actors/job/messages.ts";
+import { ownJob } from "../../actors/job/ownership.ts";
+import type { JobState } from "../../actors/job/state.ts";
+import type { ActorId } from "../../runtime/ids.ts";
+import type { ActorSystem } from "../../runtime/system/actor_system.ts";
+import { ifReadable } from "../../runtime/unreadable.ts";
+import { NEEDS_UPGRADE, type VersionGate } from "../versions/version_gate.ts";
+import type { CompletionRequest, Unmet } from "./requests.ts";
+import { Standings } from "./standing.ts";
+import { refusalOfUndoneChild } from "./undone_child.ts";
+
+interface CompletionDeps {
+  readonly system: Pick<ActorSystem, "read" | "readAll" | "journal">;
+  readonly versions: VersionGate;
+}
+
+interface PreparedCompletion {
+  readonly message: JobMessage;
+  readonly warnings: readonly string[];
+}
+
+/** Rejects with `Fault`. */
+export async function prepareCompletion(
+  { system, versions }: CompletionDeps,
+  id: ActorId,
+  { result, key, dropsSubmissions, ...asked }: CompletionRequest,
+): Promise<PreparedCompletion | Unmet> {
+  const job = ownJob(await system.read(id), asked.onBehalfOf ?? {});
+  if (job === undefined) return { kind: "missing" };
+  const { state, finishedAtMs, startedAtMs, maxAttempts } = job;
+  const refusal = (why: string): Unmet => ({ kind: "refused", state, why });
+  if (!versions.allows("completion")) return refusal(`completing a job by hand ${NEEDS_UPGRADE}`);
+  const receipt = key === undefined ? undefined : fingerprint(`${key} ${result}`);
+  const ifRead = { finishedAtMs, startedAtMs, maxAttempts };
+  const message = { kind: "complete", result, receipt, ifRead, ...asked } as const;
+  if (isRepetition(job, receipt)) return { message, warnings: [] };
+  const why = whyNoCompletion(job);
+  if (why !== null) return refusal(why);
+  const submitting = dropsSubmissions ? undefined : await firstSubmittingStep(system, id, job);
+  if (submitting !== undefined) {
+    return refusal(
+      `the step ${JSON.stringify(submitting)} has submitted jobs, which are only created when ` +
+        "the handler returns. Submit those that you need yourself, and complete this job with " +
+        "dropSubmissions (--drop-submissions)",
+    );
+  }
+  if (state !== "failed") return { message, warnings: [] };
+  const { standing, parent } = await new Standings(system).of(id, job);
+  const whom = parent ? `its parent ${parent.id}` : "its parent";
+  if (standing === "untold") {
+    return refusal(`${whom} is about to get its error, and may handle it: try again in a moment`);
+  }
+  if (standing === "handled") {
+    return refusal(
+      `${whom} has got its error and gone on, so it would never get the result: ` +
+        "signal, complete or cancel the parent instead",
+    );
+  }
+  const warnings = standing === "counted"
+    ? [
+      `${whom} keeps the failure that it has stored. A fan-out takes the result when it is repaired with --only-failed`,
+    ]
+    : [];
+  return await refusalOfUndoneChild(system, id, asked) ?? { message, warnings };
+}
+
+/** Its calls can't be made here: only the handler's executor knows what its sandbox may submit. */
+async function firstSubmittingStep(
+  system: Pick<ActorSystem, "journal">,
+  id: ActorId,
+  { run }: JobState,
+): Promise<string | undefined> {
+  for await (const { text } of readJournal(system, { id, stream: stepStream(run) })) {
+    const line = ifReadable(() => decodeLine(text));
+    if (line && "step" in line && line.step[3]?.submitted.length) return line.step[0];
+  }
+}
