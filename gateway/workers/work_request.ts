@@ -254,7 +254,7 @@ const waitsShape = {
     (waits) => arePayloadsBounded(waits.map((wait) => "payload" in wait ? wait.payload : "")),
     PAYLOADS_RULE,
   ),
-  awaited: z.array(waitId).max(2 * JOURNAL_LINES_MAX),
+  awaited: z.array(waitId).max(3 * JOURNAL_LINES_MAX),
   // The libraries of 0.10.0 name 2.
   revision: z.int().min(2).max(REVISION)
     .optional(),

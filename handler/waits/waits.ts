@@ -38,7 +38,7 @@ import type { Steps } from "../steps/steps.ts";
 import { type SignalWait, TakenSignals } from "./taken_signals.ts";
 import { CallTurns } from "./call_turns.ts";
 import { LostRaces, type Racer } from "./lost_races.ts";
-import { keylessMarkOf, withoutKey } from "../../actors/job/attempt/keys.ts";
+import { keylessMarkOf, unheardMarkOf, withoutKey } from "../../actors/job/attempt/keys.ts";
 import type { DeliveryQueue } from "./delivery_queue.ts";
 import { Listeners, never, Watched } from "./watched.ts";
 
@@ -385,9 +385,7 @@ export class Waits {
     return {
       known: this.#known,
       begin: begin.map((wait) => this.#withStepsSince(wait)),
-      awaited: awaited.flatMap((id) =>
-        this.#pending.get(id)!.takesKeyless ? [id, keylessMarkOf(id)] : id
-      ),
+      awaited: awaited.flatMap((id) => [id, ...marksOf(id, this.#pending.get(id)!)]),
       revision: REVISION,
     };
   }
@@ -436,6 +434,11 @@ export class Waits {
     this.#parts.deliveries.isHalted = true;
     this.#parts.end(outcome);
   }
+}
+
+function marksOf(id: string, { takesKeyless, isBackoff, listeners }: PendingWait): string[] {
+  const isUnheard = listeners.interest === "none" && !isBackoff && /^(?:sleep|signal):/.test(id);
+  return [...takesKeyless ? [keylessMarkOf(id)] : [], ...isUnheard ? [unheardMarkOf(id)] : []];
 }
 
 function isDetached(wait: NewWait | undefined): boolean {

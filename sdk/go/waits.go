@@ -311,9 +311,19 @@ func (ws *waits) report() (report reportBody, isComplete bool) {
 			if w.takesKeyless {
 				report.Awaited = append(report.Awaited, "keyless:"+w.id)
 			}
+			if ws.isUnheard(w) {
+				report.Awaited = append(report.Awaited, "unheard:"+w.id)
+			}
 		}
 	}
 	return report, isComplete
+}
+
+// isUnheard tells whether w is a sleep or a wait for a signal that no goroutine awaits. The node then keeps the
+// signals of the job's unique key from it.
+func (ws *waits) isUnheard(w *wait) bool {
+	return !w.hasChildren && w.backoff == nil &&
+		!slices.ContainsFunc(ws.awaiters, func(one *awaiter) bool { return slices.Contains(one.waits, w) })
 }
 
 func summaryOf(report reportBody) string { return fmt.Sprint(*report.Known, report.Awaited) }

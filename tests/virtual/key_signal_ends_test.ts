@@ -75,6 +75,44 @@ for (const retry of [{}, { fromStart: true }]) {
   });
 }
 
+/** Its cart begins the wait for its second signal early, and meets `end` before it awaits that. */
+async function earlyCart(end: (ctx: HandlerContext) => unknown, declared: Json = {}) {
+  const saved: unknown[] = [];
+  async function run(ctx: HandlerContext) {
+    const body = await ctx.waitFor("add");
+    const next = ctx.waitFor("add", { name: "next" });
+    await ctx.sleep("1s");
+    if (body === "bad") await end(ctx);
+    saved.push([body, await next]);
+  }
+  const node = signalShop({ cart: { run, retry: { attempts: 1 }, ...declared } });
+  const list = ["bad", "tea", "jam"].map((body) => request(body));
+  const { jobs: [{ id }] } = await node.ask("POST /jobs", list);
+  await node.pass("5m");
+  return { ...node, id, saved };
+}
+
+const ENDS: Record<string, Parameters<typeof earlyCart>> = {
+  "throws": [() => Promise.reject(new Error("declined"))],
+  "misses its deadline": [(ctx) => ctx.sleep("1h"), { sla: { cancelAfter: "30s" } }],
+};
+
+for (const [how, terms] of Object.entries(ENDS)) {
+  Deno.test(`a job that ${how} keeps no signal for a wait that it hasn't awaited`, async () => {
+    const { id, job, saved } = await earlyCart(...terms);
+    assert.deepEqual([saved, (await job(id)).signals["interrupted"]], [[["tea", "jam"]], "add"]);
+  });
+}
+
+Deno.test("in a retry, such a wait gets a new signal", async () => {
+  let tries = 0;
+  const { id, add, ask, pass, saved } = await earlyCart(() => assert.ok(++tries > 1));
+  await ask(`POST /job/${id}/retry`, {});
+  await add("milk");
+  await pass("5m");
+  assert.deepEqual(saved, [["tea", "jam"], ["bad", "milk"]]);
+});
+
 Deno.test("a job that has read none passes on a signal that comes while it ends", async () => {
   const { delay, add, pass, saved } = shop();
   const { id } = await delay("0s");

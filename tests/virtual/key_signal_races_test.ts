@@ -123,20 +123,59 @@ Deno.test("signals that nobody awaited go to the successor in their order", asyn
 });
 
 for (const continues of [true, false]) {
-  Deno.test(`a job that ${continues ? "continues" : "completes"} says that a signal which nobody awaited may be overtaken`, async () => {
-    const { got, ask, pass, log } = shopOf(async (ctx, note) => {
+  Deno.test(`a wait that nobody awaits lets no signal overtake another in a job that ${continues ? "continues" : "completes"}`, async () => {
+    const { got, ask, pass } = shopOf(async (ctx, note) => {
       if (got.length > 0) return await takeOne(ctx, note);
       void ctx.waitFor("add", { name: "forgotten" });
       await ctx.sleep("1s");
       await takeOne(ctx, note);
       return continues ? ctx.continueAsNew(null) : undefined;
     });
-    const { jobs: [{ id }] } = await ask("POST /jobs", numbers(2).map((body) => request(body)));
+    await ask("POST /jobs", numbers(2).map((body) => request(body)));
     await pass("5m");
-    assert.deepEqual(got, [1, 0]);
-    assert.match((await log(id)).join(), /never awaited: "add" \(1\).*out of order/);
+    assert.deepEqual(got, [0, 1]);
   });
 }
+
+Deno.test("a wait that is awaited only after its timeout gets the signal that came in time", async () => {
+  for (const [after, expected] of [["10s", 1], ["90s", "none"]] as const) {
+    const { got, add, delay, pass } = shopOf(async (ctx, note) => {
+      const body = ctx.waitFor("add", { timeout: "1m" });
+      await ctx.sleep("2m");
+      await note(await body ?? "none");
+    });
+    await delay("0s");
+    await pass(after);
+    await add(1);
+    await pass("5m");
+    assert.equal(got[0], expected);
+  }
+});
+
+Deno.test("a race that is awaited late goes to the signal or the time that came first", async () => {
+  for (const [after, expected] of [["10s", 1], ["90s", "late"]] as const) {
+    const { got, add, delay, pass } = shopOf(async (ctx, note) => {
+      const waits = [ctx.sleep("1m", { name: "limit" }), ctx.waitFor("add")];
+      await ctx.sleep("2m");
+      await note(await Promise.race(waits) ?? "late");
+    });
+    await delay("0s");
+    await pass(after);
+    await add(1);
+    await pass("5m");
+    assert.equal(got[0], expected);
+  }
+});
+
+Deno.test("a wait with a callback gets its signal while the handler awaits something else", async () => {
+  const { got, add, pass } = shopOf(async (ctx, note) => {
+    void ctx.waitFor("add").then(note);
+    await ctx.sleep("1h");
+  });
+  await add(1);
+  await pass("1m");
+  assert.deepEqual(got, [1]);
+});
 
 Deno.test("a signal that wakes a job which then is cancelled is named", async () => {
   const { add, ask, pass, job } = shopOf(async (ctx, note) => {

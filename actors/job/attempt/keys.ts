@@ -39,3 +39,8 @@ export function withoutKey(stored: string): string {
 export function keylessMarkOf(waitId: string): string {
   return `keyless:${waitId}`;
 }
+
+/** Likewise for a sleep or a wait for a signal that the handler has begun, but doesn't listen to yet (waits.KS7). */
+export function unheardMarkOf(waitId: string): string {
+  return `unheard:${waitId}`;
+}

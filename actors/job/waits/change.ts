@@ -5,7 +5,8 @@
  * only for a handler that has received every earlier outcome, and so has shown that it still awaits the signal.
  * waits.W3. Times and signals end waits in the order in which they came, however late the job looks at them.
  * waits.KS6. In a job that a deadline may cancel, a signal for its key leaves the mailbox only for an attempt that runs.
- * Otherwise it would stay with a job whose handler has never got it.
+ * Otherwise it would stay with a job whose handler has never got it. waits.KS7. For the same reason, no such signal
+ * leaves it for a wait that the handler doesn't listen to.
  * @module
  */
 import { isBlockedBy } from "../blockers.ts";
@@ -90,7 +91,14 @@ export class WaitsChange {
     outcome: Pick<EndedWait, "result" | "error" | "options" | "strict" | "tookKeyless" | "byKey"> =
       {},
   ): void {
-    const { round: _round, fanOut: _fanOut, failure: _failure, dormant, ...kept } = wait;
+    const {
+      round: _round,
+      fanOut: _fanOut,
+      failure: _failure,
+      unheard: _unheard,
+      dormant,
+      ...kept
+    } = wait;
     const number = this.waits.ended + 1;
     this.write(
       this.history,

@@ -119,7 +119,7 @@ export function withSignalsReturned(
   { mailbox, readByKey }: JobWaits,
   unread: readonly TakenSignal[],
   nowMs: number,
-): Pick<JobWaits, "mailbox" | "readByKey" | "signalWarning"> {
+): Pick<JobWaits, "mailbox" | "readByKey"> {
   const atMs = mailbox[0]?.atMs ?? nowMs;
   const returned = unread.map(({ name, body, signalKey, byKey }): Signal => ({
     name,
@@ -129,18 +129,10 @@ export function withSignalsReturned(
     ...(signalKey !== undefined && { strict: true }), // (waits.SK1)
     ...(byKey && { byKey }),
   }));
-  const byKey = returned.filter(({ byKey }) => byKey);
-  const read = (readByKey ?? 0) - byKey.length;
-  const signalWarning = byKey.length > 0 && read > 0 &&
-    `${new Date(nowMs).toISOString()} waits have taken signals of the job's unique key that its ` +
-      `handler never awaited: ${
-        namesOf(byKey)
-      }. They are unread again, so they come out of order ` +
-      "if the handler has got later ones. Await each wait for a signal";
+  const read = (readByKey ?? 0) - returned.filter(({ byKey }) => byKey).length;
   return {
     mailbox: [...returned, ...mailbox],
     ...(readByKey !== undefined && { readByKey: Math.max(read, 0) }),
-    ...(signalWarning && { signalWarning }),
   };
 }
 

@@ -50,6 +50,8 @@ export interface OpenWait extends WaitKey {
   readonly signal?: string | undefined;
   /** By the handler's latest report, it also takes signals without a key (waits.SK2). */
   readonly takesKeyless?: true | undefined;
+  /** By that report, the handler has begun it, but doesn't listen to it yet (waits.KS7). */
+  readonly unheard?: true | undefined;
   /** It had lost its race before a rerun, and for now takes no signal that came up to this time (renewal.ts). */
   readonly lateUpToMs?: number | undefined;
   /** The child of a call; for a fan-out, what its children are named after. */
@@ -191,7 +193,8 @@ export interface RepairOptions extends Pick<FanOut, "template" | "concurrency" |
 }
 
 /** A line of the journal of steps. `number` counts the job's outcomes, from 1. */
-export interface EndedWait extends Omit<OpenWait, "round" | "fanOut" | "dormant" | "failure"> {
+export interface EndedWait
+  extends Omit<OpenWait, "round" | "fanOut" | "dormant" | "unheard" | "failure"> {
   readonly number: number;
   readonly endedAtMs: number;
   /** Of a fan-out with failed items: what its repair needs. Versions before 0.8.0 neither store nor read it. */
@@ -471,9 +474,16 @@ export function fanOutJournalsOf(
   });
 }
 
-/** The open waits that the handler awaits. */
-export function awaitedOf({ open }: JobWaits): readonly OpenWait[] {
-  return open.filter(({ dormant }) => !dormant);
+/**
+ * The open waits that the handler awaits. While a signal of the job's key lies ready for an unheard one, all unheard ones
+ * are left out. So that signal stays in the mailbox (waits.KS7), and no later time or signal gets ahead of it (waits.W3).
+ */
+export function awaitedOf({ open, mailbox }: JobWaits): readonly OpenWait[] {
+  const live = open.filter(({ dormant }) => !dormant);
+  const withholds = live.some(({ unheard, signal }) =>
+    unheard && mailbox.some(({ byKey, name }) => byKey && name === signal)
+  );
+  return withholds ? live.filter(({ unheard }) => !unheard) : live;
 }
 
 /** When the first awaited wait ends by itself. */

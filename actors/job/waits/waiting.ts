@@ -25,7 +25,7 @@ import {
   type WaitKey,
   type WaitReport,
 } from "../attempt/waits.ts";
-import { keylessMarkOf } from "../attempt/keys.ts";
+import { keylessMarkOf, unheardMarkOf } from "../attempt/keys.ts";
 import { afterNewWaits } from "./failed_calls.ts";
 import type { Rerun } from "../attempt/attempt.ts";
 import type { JobMessage, JobReply } from "../messages.ts";
@@ -236,7 +236,9 @@ function apply(change: WaitsChange, report: WaitReport, moment: Moment): boolean
   const marked = [...open, ...added].map((wait): OpenWait => {
     const dormant = !awaited.has(waitId(wait)) || undefined;
     const takesKeyless = awaited.has(keylessMarkOf(waitId(wait))) || undefined; // (waits.SK2)
-    const told = dormant || takesKeyless === wait.takesKeyless ? wait : { ...wait, takesKeyless };
+    const unheard = awaited.has(unheardMarkOf(waitId(wait))) || undefined; // (waits.KS7)
+    const isAsBefore = takesKeyless === wait.takesKeyless && unheard === wait.unheard;
+    const told = dormant || isAsBefore ? wait : { ...wait, takesKeyless, unheard };
     return dormant === wait.dormant ? told : withRenewalBegun({ ...told, dormant }, moment.nowMs);
   });
   if (marked.some((wait, at) => wait !== open[at])) change.set({ open: marked });
@@ -251,7 +253,9 @@ function apply(change: WaitsChange, report: WaitReport, moment: Moment): boolean
   } else if (begun === 0 && added.length > 0) change.set({ isStrict: true });
   const backoffs = added.filter(({ failure }) => failure !== undefined).length;
   if (backoffs > 0) change.set({ backoffs: (change.waits.backoffs ?? 0) + backoffs });
-  if (change.waits.handlingByKey && added.some(({ signal }) => signal !== undefined)) {
+  const awaitsNext = ({ signal, unheard }: OpenWait, at: number) =>
+    signal !== undefined && !unheard && (at >= open.length || open[at]!.unheard);
+  if (change.waits.handlingByKey && marked.some(awaitsNext)) {
     change.set({ handlingByKey: undefined });
   }
   change.settle(true);
