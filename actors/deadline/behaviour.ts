@@ -66,11 +66,11 @@ export function isDeadlineId(id: string): boolean {
 export function draftOfDeadline(
   spec: Pick<
     JobSpec,
-    "sla" | "runAtMs" | "keepsPlace" | "keyOrigin" | "expiry" | "payload" | "parents"
+    "sla" | "runAtMs" | "keepsPlace" | "keyOrigin" | "collect" | "expiry" | "payload" | "parents"
   >,
   { id, nowMs }: { readonly id: ActorId; readonly nowMs: number },
 ): Omit<Draft, "shard"> | undefined {
-  const isToldItsTime = spec.keepsPlace || spec.keyOrigin === "submitter";
+  const isToldItsTime = spec.keepsPlace || spec.keyOrigin === "submitter" && !spec.collect;
   if (!hasSla(spec) && spec.expiry === undefined && !isToldItsTime) return undefined;
   const { startByMs, finishByMs, succeedByMs } = deadlinesOf(spec);
   const dueMs = isToldItsTime && spec.runAtMs > nowMs ? spec.runAtMs : null;

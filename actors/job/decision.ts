@@ -26,7 +26,7 @@ import { passOnKey } from "./submitting/inherited_keys.ts";
 import type { JobTerms } from "./terms.ts";
 import { BY_PURGE, parkOrRelease } from "./upfront.ts";
 import { judgeChildren, markHandled } from "./waits/handled.ts";
-import { releaseChildren } from "./waits/held_parent.ts";
+import { holdOrReleaseChildren } from "./waits/held_parent.ts";
 import { decideSuccessor } from "./waits/key_signals.ts";
 import { BY_MAX_FAILURES, BY_PARENT, withRecheck } from "./waits/outbox.ts";
 import { keepPace } from "./waits/pace.ts";
@@ -72,7 +72,7 @@ const STAGES: readonly Stage[] = [
   // A commit has room for only so many inserts, and an ordered key can do without its entry. So these come last.
   joinOrLeaveKey,
   // This follows `joinOrLeaveKey`, which decides whether the job is held.
-  releaseChildren,
+  holdOrReleaseChildren,
   // For these two, a new job needs its key from `passOnKey`. The second has the places of the first join.
   reservePlaces,
   holdNewJobs,

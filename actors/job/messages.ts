@@ -364,6 +364,8 @@ type JobOrder =
     readonly callsAgain?: boolean;
     /** The job that it follows under its unique key is behind it (order.T8). */
     readonly isTooSoon?: true;
+    /** A job of the key waits behind it (order.T9). */
+    readonly isAwaited?: true;
   }
   /** A user runs a scheduled or retrying job now. */
   | Signed & { readonly kind: "run-now" }
@@ -406,6 +408,8 @@ export type JobReply =
     readonly hasLeftChildren?: true;
     /** To `your-turn`: it still waits for its unique key. */
     readonly isFollower?: true;
+    /** To `your-turn`: it is a list that waits for its time only until a job waits for it (order.T9). */
+    readonly yields?: true;
     readonly children?: {
       /** Not everything has fitted into one commit. */
       readonly again: boolean;

@@ -51,6 +51,8 @@ export interface OrderedKeyState {
   readonly passed: number;
   /** The first job has confirmed its turn. */
   readonly isTaken: boolean;
+  /** Present while the first job is a list that yields to later ones (order.T9): how often places have joined since. */
+  readonly joins?: number | undefined;
   /** When it repeats its task or, if it has no jobs, expires, ms. */
   readonly untilMs: number;
 }
@@ -77,6 +79,8 @@ export type OrderedKeyMessage =
     readonly place: Place;
     readonly passed: number;
     readonly isTaken: boolean;
+    /** The job is a list that yields. With the `joins` of the call: nothing waits for it. */
+    readonly yields?: { readonly joins: number | undefined } | undefined;
   }
   | { readonly kind: "page-read"; readonly page: ActorId; readonly places: readonly Place[] }
   | { readonly kind: "page-deleted"; readonly page: ActorId };
@@ -89,6 +93,8 @@ export type OrderedKeyTask =
     readonly passed: number;
     /** No second call follows it (order_driver.ts). */
     readonly isLast: boolean;
+    /** As in the key's state. */
+    readonly joins?: number;
   }
   | { readonly kind: "read-page" | "delete-page"; readonly page: ActorId };
 
@@ -156,7 +162,7 @@ function receive(
   message: OrderedKeyMessage,
   context: ReducerContext,
 ): KeyStep {
-  const { id, nowMs } = context;
+  const { id } = context;
   const same = { state: key, effects: [] };
   switch (message.kind) {
     case "news":
@@ -165,12 +171,7 @@ function receive(
       return isIdle(key) ? same : withTask(key, context, { isLast: true });
     case "called":
       if (message.passed !== key.passed || !isFirst(key, message.place)) return same;
-      if (!message.isTaken) return withTask(withoutFirst(key), context);
-      if (key.isTaken) return same;
-      return {
-        state: { ...key, isTaken: true, untilMs: nowMs + TURN_CHECK_EVERY_MS },
-        effects: [],
-      };
+      return called(key, message, context);
     case "page-read": {
       if (message.page !== pageId(id, key.series, key.firstPage)) return same;
       const read = { front: message.places, firstPage: key.firstPage + 1, hasSpentPage: true };
@@ -186,6 +187,22 @@ function receive(
   }
 }
 
+/** The answer of the first job. */
+function called(
+  key: OrderedKeyState,
+  { isTaken, yields }: Extract<OrderedKeyMessage, { readonly kind: "called" }>,
+  context: ReducerContext,
+): KeyStep {
+  if (!isTaken) return withTask(withoutFirst(key), context);
+  // Whether anything waits for it is read only once the key counts its joins, so that none is missed.
+  if (yields && key.joins === undefined) {
+    return withTask({ ...key, isTaken: false, joins: 0 }, context, { isLast: true });
+  }
+  if (key.isTaken || yields && yields.joins !== key.joins) return { state: key, effects: [] };
+  const untilMs = context.nowMs + TURN_CHECK_EVERY_MS;
+  return { state: { ...key, isTaken, joins: yields?.joins, untilMs }, effects: [] };
+}
+
 function heard(key: OrderedKeyState, news: readonly KeyNews[], context: ReducerContext): KeyStep {
   let next = key;
   for (const one of news) {
@@ -194,8 +211,10 @@ function heard(key: OrderedKeyState, news: readonly KeyNews[], context: ReducerC
     else if (one.into) next = withMerger(next, one.leave, one.into);
   }
   if (next === key) return { state: key, effects: [] };
+  const asksAgain = next.joins !== undefined && news.some((one) => "join" in one);
+  if (asksAgain) next = { ...next, isTaken: false, joins: next.joins! + 1 };
   const { state, pages } = withPages(refilled(next), context);
-  const mustAskFirst = news.some((one) => "isFollowed" in one);
+  const mustAskFirst = asksAgain || news.some((one) => "isFollowed" in one);
   const hasNewTask = isIdle(key) || state.passed !== key.passed || mustAskFirst;
   // After a long turn, as in a backlog, the next job is unlikely to end before a second call.
   const isLast = mustAskFirst ||
@@ -216,7 +235,7 @@ function withMerger(key: OrderedKeyState, place: Place, into: Merger): OrderedKe
   return isDropped ? { ...key, front, back } : { ...key, merged: { ...into, place } };
 }
 
-function withoutFirst(key: OrderedKeyState): OrderedKeyState {
+function withoutFirst({ joins: _, ...key }: OrderedKeyState): OrderedKeyState {
   return { ...key, front: key.front.slice(1), passed: key.passed + 1, isTaken: false };
 }
 
@@ -256,10 +275,10 @@ function withTask(
 }
 
 function taskOf(key: OrderedKeyState, id: ActorId, isLast: boolean): OrderedKeyTask {
-  const { front: [place], series, firstPage, passed } = key;
+  const { front: [place], series, firstPage, passed, joins } = key;
   if (key.hasSpentPage) return { kind: "delete-page", page: pageId(id, series, firstPage - 1) };
   if (place === undefined) return { kind: "read-page", page: pageId(id, series, firstPage) };
-  return { kind: "call", place, passed, isLast };
+  return { kind: "call", place, passed, isLast, ...(joins !== undefined && { joins }) };
 }
 
 function awaitsAnswer(key: OrderedKeyState): boolean {

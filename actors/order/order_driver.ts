@@ -11,6 +11,7 @@ import { reportIfBug } from "../../runtime/caught_bug.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { ActorId } from "../../runtime/ids.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
+import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { isOver, JOB_KIND } from "../job/codec.ts";
 import type { JobEvent, JobSubscriber } from "../job/events.ts";
 import type { JobMessage, JobReply } from "../job/messages.ts";
@@ -21,13 +22,14 @@ import type { OutboxMessage } from "../outbox/outbox.ts";
 import { entryId, leavingTicket } from "./ids.ts";
 import { ORDER_OUTBOX } from "./outbox.ts";
 import { decodePage, PAGE_KIND } from "./page.ts";
+import { readFollower } from "./standing_driver.ts";
 import { isWatched, keyIdOf, WATCHED_MS } from "./turns.ts";
 
 type Address = Pick<Snapshot, "kind" | "id">;
 type OnOutcome = (settled: MessageOutcome<unknown>) => void;
 
 /** The runtime, as far as ordered keys need it. */
-export interface OrderSystem {
+export interface OrderSystem extends Pick<ActorSystem, "read" | "readAll"> {
   /** Messages go as a user's, because an actor that no longer exists is no dead letter. */
   readonly router: {
     send(
@@ -36,7 +38,6 @@ export interface OrderSystem {
       settle: OnOutcome,
     ): void;
   };
-  read(id: ActorId): Promise<Snapshot | undefined>;
 }
 
 /** Second calls are made together, so often, ms. They come after `WATCHED_MS`, and before the key repeats its task. */
@@ -46,6 +47,10 @@ const TICKS_TO_SECOND_CALL = WATCHED_MS / TICK_MS + 1;
 const RELAY_PAUSE_MS = { first: 5, last: 640 } as const;
 
 type Call = Extract<OrderedKeyTask, { readonly kind: "call" }>;
+type CallTerms = Pick<
+  Extract<JobMessage, { readonly kind: "your-turn" }>,
+  "isTooSoon" | "isAwaited"
+>;
 
 /** One per node. */
 export class OrderDriver implements JobSubscriber {
@@ -105,7 +110,7 @@ export class OrderDriver implements JobSubscriber {
     }).catch(reportIfBug);
   }
 
-  #call(call: Call, key: ActorId, terms: { readonly isTooSoon?: true } = {}): void {
+  #call(call: Call, key: ActorId, terms: CallTerms = {}): void {
     const { place, place: [id, ticket], passed } = call;
     const callsAgain = !call.isLast;
     const message: JobMessage = { kind: "your-turn", ticket, callsAgain, ...terms };
@@ -114,7 +119,8 @@ export class OrderDriver implements JobSubscriber {
       const reply = got.kind === "handled" ? got.reply as JobReply : undefined;
       const isTaken = reply?.kind === "done";
       const answer = () => this.#tellKey(key, { kind: "called", place, passed, isTaken });
-      if (reply?.kind === "done" && reply.isFollower && !callsAgain && !terms.isTooSoon) {
+      if (isTaken && reply.yields && !terms.isAwaited) return this.#callIfAwaited(call, key);
+      if (isTaken && reply.isFollower && !callsAgain && !terms.isTooSoon) {
         // (order.T8)
         return void followsHeldJob(this.system, id).then((isTooSoon) =>
           isTooSoon ? this.#call(call, key, { isTooSoon }) : answer()
@@ -124,6 +130,18 @@ export class OrderDriver implements JobSubscriber {
       if (this.#secondCalls.length === 0) this.#beginTick();
       this.#secondCalls[0]!.set(key, call);
     });
+  }
+
+  /** For a list that yields (order.T9). While a relay has yet to show what follows it, the key repeats its task. */
+  #callIfAwaited(call: Call, key: ActorId): void {
+    const { place, passed, joins } = call;
+    const answer = () =>
+      this.#tellKey(key, { kind: "called", place, passed, isTaken: true, yields: { joins } });
+    if (joins === undefined) return answer();
+    readFollower(this.system, key, place[0]).then((follower) => {
+      if (follower === "job") this.#call(call, key, { isAwaited: true });
+      else if (follower === undefined) answer();
+    }).catch(reportIfBug);
   }
 
   #beginTick(): void {

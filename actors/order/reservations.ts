@@ -20,7 +20,7 @@ import type { JobChange, JobStep } from "../job/step.ts";
 import { RELAY_QUEUE, type RelayTask, relayTaskOf, withOrder } from "../job/submitting/relay.ts";
 import { entryOfNewJobs, ticketOf } from "./ids.ts";
 import type { Reservation } from "./page.ts";
-import { type IsOrdered, keyIdOf, takesPlace, takesPlaceAtOnce } from "./turns.ts";
+import { type IsOrdered, keyIdOf, takesPlaceAtOnce } from "./turns.ts";
 
 export interface ReservationTerms {
   readonly isOrdered: IsOrdered;
@@ -42,26 +42,18 @@ export function reservePlaces(
   const drafts = step.carries?.inserts;
   if (drafts === undefined || !drafts.some(isRelay)) return step;
   if (drafts.length >= ATOMIC_INSERTS_MAX) return step;
-  const relays = drafts.flatMap((draft, at) => {
+  const inserts = drafts.map((draft) => {
     const job = isRelay(draft) ? decodeJob(draft as Snapshot) : undefined;
     const task = job && relayTaskOf(job.spec);
-    if (!job || !task || !takesPlace(task.spec) || !isOrdered(task.spec.queue)) return [];
-    const isAtOnce = takesPlaceAtOnce(task.spec, context.nowMs);
-    // An item whose list takes its place when it is due may still join one that has a place.
-    return isAtOnce || isItem(task.spec) ? { at, job, task, isAtOnce } : [];
-  });
-  const inserts = [...drafts];
-  for (const [key, ofKey] of Map.groupBy(relays, ({ task }) => keyIdOf(task.spec))) {
+    const reserves = task && isOrdered(task.spec.queue) &&
+      takesPlaceAtOnce(task.spec, context.nowMs);
+    if (!job || !reserves) return draft;
+    const place = reservationOf(draft.id, jobIdOf(task, listKeyOf));
+    const spec = withOrder(job.spec, { after: entryOfNewJobs(context), place });
     // Lists fill, and a unique key goes to its first call, only if relays run in the order of their places.
-    const line = ofKey.some(({ isAtOnce }) => isAtOnce) &&
-      { concurrencyKey: `key-${ticketOf(key)}` };
-    for (const { at, job, task, isAtOnce } of ofKey) {
-      const { id } = drafts[at]!;
-      const place = isAtOnce && { place: reservationOf(id, jobIdOf(task, listKeyOf)) };
-      const spec = withOrder(job.spec, { after: entryOfNewJobs(context), ...place });
-      inserts[at] = draftOfState({ ...job, spec: { ...spec, ...line } }, id);
-    }
-  }
+    const concurrencyKey = `key-${ticketOf(keyIdOf(task.spec))}`;
+    return draftOfState({ ...job, spec: { ...spec, concurrencyKey } }, draft.id);
+  });
   return { ...step, carries: { ...step.carries, inserts } };
 }
 

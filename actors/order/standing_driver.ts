@@ -35,6 +35,9 @@ export type Standing =
   | { readonly kind: "absent" | "followed" }
   | { readonly kind: "last"; readonly mark: PageMark };
 
+/** "relay": it has yet to make its job, or to bring its item, which may join the list. */
+type Follower = "job" | "relay";
+
 const FOLLOWED = { kind: "followed" } as const;
 
 /** The key's mark now, or from before this reservation; undefined: it had no pages. Rejects with `Fault`. */
@@ -60,8 +63,59 @@ export async function readStanding(
     readonly reserved?: Reserved | undefined;
   },
 ): Promise<Standing> {
+  const stretch = await readStretch(system, { key, jobId, since });
+  if (typeof stretch === "string") return { kind: stretch };
+  const { state, state: { series, firstPage }, from, parts, at, isWhole } = stretch;
+  const places = parts.flat();
+  const isOwn = (one: Place) => reserved !== undefined && isSamePlace(one, reserved.place);
+  const end = reserved ? places.findIndex(isOwn) : isWhole ? places.length : -1;
+  if (end <= at) return FOLLOWED;
+  // What was found may be a repetition of the reservation.
+  const mayBeEarlier = reserved && state.merged?.list !== jobId && from > firstPage;
+  if (mayBeEarlier && await firstPageOf(system, { key, state }, reserved) < from) return FOLLOWED;
+  const later = laterPlaces(places.slice(0, end), { jobId, at });
+  if (later.length > LATER_PLACES_MAX || await firstCounting(system, later)) return FOLLOWED;
+  const part = parts.findIndex((one) => one.some(isOwn));
+  return { kind: "last", mark: [series, part > 0 ? from + part - 1 : firstPage] };
+}
+
+/** What comes next behind the key's first job, a list; in doubt, a job. Undefined: nothing does. Rejects with `Fault`. */
+export async function readFollower(
+  system: System,
+  key: ActorId,
+  jobId: ActorId,
+): Promise<Follower | undefined> {
+  const stretch = await readStretch(system, { key, jobId, since: undefined });
+  if (typeof stretch === "string") return stretch === "followed" ? "job" : undefined;
+  const later = laterPlaces(stretch.parts.flat(), { jobId, at: stretch.at });
+  for (let from = 0; from < later.length; from += LATER_PLACES_MAX) {
+    const first = await firstCounting(system, later.slice(from, from + LATER_PLACES_MAX));
+    if (first !== undefined) return first;
+  }
+  return stretch.isWhole ? undefined : "job";
+}
+
+/** The part of a key's list in which a list's place is. */
+interface Stretch {
+  readonly state: OrderedKeyState;
+  /** The key's front, its pages from the number `from` on, and its back if that comes next, so that it `isWhole`. */
+  readonly parts: readonly (readonly Place[])[];
+  readonly from: number;
+  readonly isWhole: boolean;
+  /** Among all their places, that of the list, or of the latest item that has joined it. */
+  readonly at: number;
+}
+
+async function readStretch(
+  system: System,
+  { key, jobId, since }: {
+    readonly key: ActorId;
+    readonly jobId: ActorId;
+    readonly since: PageMark | undefined;
+  },
+): Promise<Stretch | "absent" | "followed"> {
   const state = await readKey(system, key);
-  if (state === undefined) return { kind: "absent" };
+  if (state === undefined) return "absent";
   const { front, back, series, firstPage, nextPage } = state;
   const merged = state.merged?.list === jobId ? state.merged : undefined;
   const mark = merged?.mark ?? since;
@@ -71,37 +125,40 @@ export async function readStanding(
   const ids = Array.from({ length: to - from }, (_, at) => pageId(key, series, from + at));
   const found = ids.length === 0 ? [] : await system.readAll(ids);
   const pages = found.map((page) => page && ifReadable(() => decodePage(page).places));
-  if (pages.includes(undefined)) return FOLLOWED;
+  if (pages.includes(undefined)) return "followed";
   const isWhole = to === nextPage;
   const parts = [front, ...pages as (readonly Place[])[], isWhole ? back : []];
-  const places = parts.flat();
-  const at = places.findIndex((one) => merged ? isSamePlace(one, merged.place) : one[0] === jobId);
-  if (at < 0) return isWhole && !merged ? { kind: "absent" } : FOLLOWED;
-  const isOwn = (one: Place) => reserved !== undefined && isSamePlace(one, reserved.place);
-  const end = reserved ? places.findIndex(isOwn) : isWhole ? places.length : -1;
-  if (end <= at) return FOLLOWED;
-  // What was found may be a repetition of the reservation.
-  const mayBeEarlier = reserved && !merged && from > firstPage;
-  if (mayBeEarlier && await firstPageOf(system, { key, state }, reserved) < from) return FOLLOWED;
+  const at = parts.flat()
+    .findIndex((one) => merged ? isSamePlace(one, merged.place) : one[0] === jobId);
+  if (at < 0) return isWhole && !merged ? "absent" : "followed";
+  return { state, parts, from, isWhole, at };
+}
+
+/** Those behind the list's place `at`, without repetitions of earlier ones. */
+function laterPlaces(
+  places: readonly Place[],
+  { jobId, at }: { readonly jobId: ActorId; readonly at: number },
+): Place[] {
   const nameOf = ([id, ticket]: Place) => `${id} ${ticket}`;
   const earlier = new Set(places.slice(0, at + 1).map(nameOf));
-  const later = places.slice(at + 1, end)
-    .filter((one) => one[0] !== jobId && !earlier.has(nameOf(one)));
-  if (later.length > LATER_PLACES_MAX || await countsAny(system, later)) return FOLLOWED;
-  const part = parts.findIndex((one) => one.some(isOwn));
-  return { kind: "last", mark: [series, part > 0 ? from + part - 1 : firstPage] };
+  return places.slice(at + 1).filter((one) => one[0] !== jobId && !earlier.has(nameOf(one)));
 }
 
 /** A place counts only while its job has that ticket, or its relay may still make that job. */
-async function countsAny(system: System, places: readonly Place[]): Promise<boolean> {
-  if (places.length === 0) return false;
+async function firstCounting(
+  system: System,
+  places: readonly Place[],
+): Promise<Follower | undefined> {
   // These are read first, because a relay makes its job before it ends.
-  const relays = places.flatMap(([, , relay]) => relay ?? []);
-  if (relays.length > 0 && !(await system.readAll(relays)).every(isOver)) return true;
-  const found = await system.readAll(places.map(([id]) => id));
-  return found.some((one, at) =>
-    one?.kind === JOB_KIND && ifReadable(() => decodeJob(one))?.turn?.ticket === places[at]![1]
+  const ids = places.flatMap(([, , relay]) => relay ?? []);
+  const relays = ids.length === 0 ? [] : await system.readAll(ids);
+  const open = ids.find((_, at) => !isOver(relays[at]));
+  const before = open ? places.slice(0, places.findIndex(([, , relay]) => relay === open)) : places;
+  const found = before.length === 0 ? [] : await system.readAll(before.map(([id]) => id));
+  const hasJob = found.some((one, at) =>
+    one?.kind === JOB_KIND && ifReadable(() => decodeJob(one))?.turn?.ticket === before[at]![1]
   );
+  return hasJob ? "job" : open && "relay";
 }
 
 /** The first page that has the reservation, or will. Only pages that are about as new as it are read (order.ST2). */

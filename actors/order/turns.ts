@@ -17,7 +17,9 @@
  * its turn. The jobs that a flow releases together join in the flow's order. order.T7. A job that has inherited its key
  * has no place before it is due, because nobody has asked for the key to wait. Its deadline actor tells it that time,
  * since nothing else may look at it while its key is paused or its queue is full. order.T8. A job that is called before the
- * one that it follows under its unique key takes the last place, because neither could finish.
+ * one that it follows under its unique key takes the last place, because neither could finish. order.T9. A list that has
+ * inherited its key takes its place at once, because its items keep the order of their calls. But it is due as soon as a
+ * job waits for it. order.T10. A job that ends without a place takes one for its undos.
  * @module
  */
 import { isBlockedBy } from "../job/blockers.ts";
@@ -27,7 +29,7 @@ import { ARM_AHEAD_MS, ATOMIC_INSERTS_MAX } from "../../runtime/limits.ts";
 import { type Draft, hasKey, type Snapshot } from "../../runtime/snapshot.ts";
 import { draftOfMoment } from "../deadline/behaviour.ts";
 import { decodeJob, encodeJob, JOB_KIND, newJob, queueOfLane } from "../job/codec.ts";
-import { dueAtMs } from "../job/collect/list.ts";
+import { dueWithin } from "../job/commands/commands.ts";
 import { withBody } from "../job/commands/respec.ts";
 import type { JobMessage, JobReply } from "../job/messages.ts";
 import type { JobSpec } from "../job/spec.ts";
@@ -45,6 +47,7 @@ import {
   withState,
 } from "../job/step.ts";
 import { relayTaskOf } from "../job/submitting/relay.ts";
+import { isUndoing } from "../job/waits/state.ts";
 import { isWindingDown } from "../job/waits/winding_down.ts";
 import { entryId, leavingTicket, orderedKeyId, ticketOf, ticketOfNewJobs } from "./ids.ts";
 import { type AddressedNews, draftOfNews } from "./outbox.ts";
@@ -66,7 +69,7 @@ export interface CreatesJobs {
   readonly lastJoin?: string;
 }
 
-interface TurnTerms {
+export interface TurnTerms {
   readonly isOrdered: IsOrdered;
 }
 
@@ -82,12 +85,20 @@ export function takesPlace({ concurrencyKey, keyOrigin }: JobSpec): boolean {
 
 /** Tells whether such a job, or the list that such an item begins, takes that place when it is created at `nowMs`. */
 export function takesPlaceAtOnce(spec: JobSpec, nowMs: number): boolean {
-  const job = newJob({ ...spec, runAtMs: dueAtMs(spec) }, nowMs);
-  return takesPlace(spec) && !isTooEarlyForPlace(job, nowMs);
+  return takesPlace(spec) && !isTooEarlyForPlace(newJob(spec, nowMs), nowMs);
 }
 
 /** Tells whether the job has inherited its key, and is scheduled for its first start (order.T7). */
-export function joinsWhenDue({ spec, state, startedAtMs }: JobState): boolean {
+export function joinsWhenDue(job: JobState): boolean {
+  return isWaitingHeir(job) && !job.spec.collect;
+}
+
+/** Tells whether it is such a list instead (order.T9). */
+function yieldsToFollowers(job: JobState): boolean {
+  return isWaitingHeir(job) && Boolean(job.spec.collect);
+}
+
+function isWaitingHeir({ spec, state, startedAtMs }: JobState): boolean {
   return spec.keyOrigin === "submitter" && state === "scheduled" && startedAtMs === null;
 }
 
@@ -106,7 +117,7 @@ function mayHavePlace(job: JobState): boolean {
 /** `your-turn`: the key calls a place. Refused if the job no longer has that ticket. */
 export function takeTurn(
   job: JobState,
-  { ticket, callsAgain }: Extract<JobMessage, { readonly kind: "your-turn" }>,
+  { ticket, callsAgain, isAwaited }: Extract<JobMessage, { readonly kind: "your-turn" }>,
   { nowMs }: ReducerContext,
 ): JobStep {
   if (job.turn?.ticket !== ticket) return refused(job, "it no longer has that place");
@@ -116,8 +127,14 @@ export function takeTurn(
     const isKnown = !job.turn.isHeld && job.turn.watchedToMs === undefined;
     return unchanged(isKnown ? job : { ...job, turn });
   }
+  const yields = yieldsToFollowers(job);
+  if (yields && isAwaited) { // (order.T9)
+    return transitionTo(job, { ...dueWithin(job, { nowMs, atMs: 0 }), turn }, { nowMs });
+  }
   const reply: JobReply = isBlockedBy(job, "unique-key")
     ? { kind: "done", isFollower: true }
+    : yields
+    ? { kind: "done", yields }
     : DONE;
   if (!job.turn.isHeld) {
     // (order.T5)
@@ -202,7 +219,8 @@ export function joinOrLeaveKey(
   const hasMoved = after.spec.queue !== job.spec.queue ||
     after.spec.concurrencyKey !== job.spec.concurrencyKey;
   const hadToWait = !mayHavePlace(job) || joinsWhenDue(job) && job.turn === undefined;
-  const joins = !isOver && (hasMoved || hadToWait) && needsTurn(after, terms) &&
+  const beginsUndos = job.finishedAtMs === null && job.turn === undefined && isUndoing(after); // (order.T10)
+  const joins = (beginsUndos || !isOver && (hasMoved || hadToWait)) && needsTurn(after, terms) &&
     !isBlockedBy(after, "parents");
   if (joins || (job.turn !== undefined && (isOver || hasMoved))) {
     const afterMs = message.kind === "release" && message.tellsKey ? JOIN_ANYWAY_AFTER_MS : 0;
@@ -241,7 +259,8 @@ function jobInOrderedQueue(
   return isSuch ? decodeJob(draft as Snapshot) : undefined;
 }
 
-function needsTurn({ spec }: JobState, { isOrdered }: TurnTerms): boolean {
+/** Tells whether the job runs only in a turn of its key. */
+export function needsTurn({ spec }: JobState, { isOrdered }: TurnTerms): boolean {
   return takesPlace(spec) && isOrdered(spec.queue);
 }
 

@@ -53,12 +53,14 @@ async function shop() {
       name: "caller",
       run: (ctx) => ctx.call("sync", "old", { retry: { attempts: 1 }, undo: { name: "release" } }),
     },
+    { name: "source", run: (ctx) => ctx.step("work", () => {}).then(() => ctx.sleep("1m")) },
+    { name: "submitter", run: (ctx, options: object) => ctx.submit("sync", "new", options) },
+    { name: "unreserve", run: (ctx) => ctx.waitFor("go").then(() => ran.push("undone")) },
     {
-      name: "careless",
+      name: "reserve",
       async run(ctx) {
-        void ctx.waitFor("note");
-        await ctx.sleep(1_000);
-        throw declined();
+        await ctx.step("hold", () => {}, { undo: "unreserve" });
+        await ctx.step("work", () => {});
       },
     },
   ];
@@ -91,6 +93,20 @@ async function shop() {
       await node.until(submitOne(jobs, { spec: relay, naming: { kind: "own", id: "relay" } }));
       await submit({ name: "sync", payload: "plain", ...ORDERED });
       return () => resolve();
+    },
+    /** Runs a flow, and then runs it again, so that its job `id` waits a minute for its parent. */
+    async behindParent(name: string, { upfront, retry }: { upfront: boolean; retry: Json }) {
+      const [source, id] = upfront ? ["a", "b"] as const : ["f/a", "f/b"] as const;
+      const jobs = [
+        { key: "a", job: { name: "source" } },
+        { key: "b", job: { name, retry: { attempts: 1 }, ...ORDERED }, dependsOn: ["a"] },
+      ].map((one) => upfront ? { ...one, jobId: one.key } : one);
+      await act("POST /flow", { id: "f", upfront, jobs });
+      await node.pass(2 * MINUTE_MS);
+      await act(`POST ${path(source)}/retry`, { fromStart: true });
+      await act("POST /jobs/retry", { ids: [id], ...retry });
+      assert.equal((await node.job(id)).waiting?.reason, "flow-parents");
+      return id;
     },
     /** Runs a job, and has it wait behind another for its second run. */
     async behindHolder(request: Json, retry: Json = { fromStep: "confirm" }, ahead: Json = {}) {
@@ -205,10 +221,67 @@ for (const { when, aheadMs, order } of RETRIES) {
   });
 }
 
-Deno.test("a key's signal that a wait has taken stays with a job that fails", async () => {
-  const { all, job, submit } = await shop();
-  const { id } = await submit({ name: "careless", unique: { key: "u" }, signal: { name: "note" } });
-  const { state, signals } = await job(id);
-  assert.deepEqual([state, signals?.interrupted], ["failed", "note"]);
-  assert.equal((await all("name=careless")).length, 1);
-});
+for (const upfront of [false, true]) {
+  const flow = upfront ? "an upfront flow" : "a flow";
+
+  Deno.test(`the undos of a rerun that is cancelled behind its parent in ${flow} take the key's turn`, async () => {
+    const { act, all, behindParent, job, ran, submit } = await shop();
+    const id = await behindParent("reserve", { upfront, retry: { fromStep: "work" } });
+    const holder = await submit({ name: "holder", ...ORDERED });
+    await act(`DELETE ${path(id)}`);
+    const next = await submit({ name: "sync", payload: "next", ...ORDERED });
+    const undos = () => all("name=unreserve");
+    assert.deepEqual(await undos(), []);
+    await act(`POST ${path(holder.id)}/signal/go`, {});
+    const [undo] = await undos();
+    assert.equal((await job(next.id)).waiting?.blockedBy, undo!.id);
+    await act(`POST ${path(undo!.id)}/signal/go`, {});
+    assert.deepEqual(ran, ["begin", "end", "undone", "next"]);
+  });
+
+  Deno.test(`the child of a job that is retried behind its parent in ${flow} waits for the job's turn`, async () => {
+    const { act, behindParent, pass, ran, submit, unfinished } = await shop();
+    await behindParent("caller", { upfront, retry: {} });
+    const holder = await submit({ name: "holder", ...ORDERED });
+    await pass(2 * MINUTE_MS);
+    await act(`POST ${path(holder.id)}/signal/go`, {});
+    assert.deepEqual([ran, await unfinished()], [["old", "begin", "end", "old"], []]);
+  });
+
+  Deno.test(`a retry that is cancelled behind its parent in ${flow} holds no key without undos`, async () => {
+    const { act, behindParent, pass, ran, submit, unfinished } = await shop();
+    await act(`DELETE ${path(await behindParent("caller", { upfront, retry: {} }))}`);
+    await submit({ name: "sync", payload: "next", ...ORDERED });
+    await pass(12 * MINUTE_MS);
+    assert.deepEqual([ran, await unfinished()], [["old", "next"], []]);
+  });
+}
+
+const RULES = { debounce: { key: "d", wait: "1s" }, throttle: { key: "d", every: "1s" } };
+
+for (const [mode, rule] of Object.entries(RULES)) {
+  Deno.test(`no relay makes a job with ${mode}, whose place a retry could get behind`, async () => {
+    const { all, job, submit } = await shop();
+    const payload = { ...ORDERED, [mode]: rule };
+    const { id } = await submit({ name: "submitter", payload, retry: { attempts: 1 } });
+    const { state, error } = await job(id);
+    assert.deepEqual([state, await all("name=sync")], ["failed", []]);
+    assert.match(error!.message, new RegExp(mode));
+  });
+
+  for (const hasStarted of [true, false]) {
+    Deno.test(`the retry of a ${hasStarted ? "failed" : "cancelled"} job with ${mode} holds up no other of its keys`, async () => {
+      const { act, ran, submit, unfinished } = await shop();
+      const sync = (payload: string) => submit({ name: "sync", payload, ...ORDERED, [mode]: rule });
+      const failed = hasStarted ? await sync("old") : undefined;
+      const holder = await submit({ name: "holder", ...ORDERED });
+      const { id } = failed ?? await act(`DELETE ${path((await sync("cancelled")).id)}`);
+      await sync("first");
+      await act(`POST ${path(id)}/retry`, {});
+      await sync("second");
+      await act(`POST ${path(holder.id)}/signal/go`, {});
+      const last = ["end", "second", hasStarted ? "old" : "cancelled"];
+      assert.deepEqual([ran.slice(-3), await unfinished()], [last, []]);
+    });
+  }
+}

@@ -1,4 +1,4 @@
-/** A job that has inherited its ordered key takes its place when it is due (order.T7). */
+/** A job that has inherited its ordered key takes its place when it is due (order.T7), and such a list at once (order.T9). */
 import assert from "node:assert/strict";
 import { jobRequestOf } from "../../services/import/exported.ts";
 import { commandNode } from "../support/command_node.ts";
@@ -6,6 +6,8 @@ import { fatal } from "../support/workflow_node.ts";
 
 const ACCOUNT = { concurrencyKey: "account-7" };
 const LATER = { delay: "3d" };
+
+const item = (payload: number) => ({ name: "digest", payload });
 
 function setup() {
   const ran: unknown[] = [];
@@ -21,6 +23,9 @@ function setup() {
         ctx.submit(name, payload, options),
       submitsMany: (ctx, length: number) =>
         Promise.all(Array.from({ length }, () => ctx.submit("remind", "reminder", LATER))),
+      async submitsAll(ctx, calls: { name: string; payload: unknown }[]) {
+        for (const { name, payload, ...options } of calls) await ctx.submit(name, payload, options);
+      },
       async submitsBoth(ctx) {
         await ctx.step("item", () => ctx.submit("digest", 1));
         await ctx.sleep("1s");
@@ -185,23 +190,83 @@ Deno.test("an exported reminder blocks nothing where it is imported", async () =
   assert.deepEqual(ran, ["next", "reminder"]);
 });
 
-Deno.test("a list takes its place when it is full or due", async () => {
-  const { pass, ran, run } = setup();
-  for (const n of [1, 2, 3, 4]) {
+Deno.test("a list keeps the order of the calls, and is due as soon as a job waits for it", async () => {
+  const { ran, run } = setup();
+  for (const n of [1, 2]) {
     await run("submits", ["digest", n, {}]);
     await run("note", `after ${n}`);
   }
-  await pass("3d");
-  assert.deepEqual(ran, ["after 1", "after 2", [1, 2, 3], "after 3", "after 4", [4]]);
+  assert.deepEqual(ran, [[1], "after 1", [2], "after 2"]);
 });
 
-Deno.test("an item that names the key joins no list that has yet to take its place", async () => {
+const BETWEEN: Record<string, readonly [object, unknown]> = {
+  "a plain job": [{ name: "note" }, "remove"],
+  "a job with an id": [{ name: "note", id: "remove" }, "remove"],
+  "a unique job": [{ name: "note", unique: { key: "remove" } }, "remove"],
+  "another list": [{ name: "digest", collect: { key: "other" } }, ["remove"]],
+};
+
+for (const [what, [call, result]] of Object.entries(BETWEEN)) {
+  Deno.test(`items keep their places around ${what} of the same attempt`, async () => {
+    const { pass, ran, run } = setup();
+    await run("submitsAll", [item(1), item(2), { ...call, payload: "remove" }, item(3)]);
+    await pass("5s");
+    assert.deepEqual(ran, [[1, 2], result]);
+    await pass("3d");
+    assert.deepEqual(ran, [[1, 2], result, [3]]);
+  });
+}
+
+Deno.test("a list fills and keeps its time while no job waits for it", async () => {
+  const { client, pass, ran } = setup();
+  const send = async (calls: object[]) => {
+    await client.submit("submitsAll", calls, { ...ACCOUNT, queue: "events" });
+    await pass("1h");
+  };
+  const numbers = Array.from({ length: 160 }, (_, at) => at);
+  const items = numbers.map((n) => ({ ...item(n), queue: "default", collect: { size: 500 } }));
+  const taken = { name: "note", id: "taken", queue: "default" };
+  await (await client.submit("holds", null, { id: taken.id })).cancel();
+  await send(items.slice(0, 80));
+  await send([taken, { name: "remind", payload: "reminder", queue: "default", delay: "9d" }]);
+  await send(items.slice(80));
+  await pass("68h");
+  assert.deepEqual(ran, []);
+  await pass("2h");
+  assert.deepEqual(ran, [numbers]);
+});
+
+Deno.test("a list behind other jobs is due at its turn if a job waits for it", async () => {
   const { pass, ran, run } = setup();
+  const first = await run("holds");
+  await run("submits", ["digest", 1, {}]);
+  const second = await run("holds");
+  await first.signal("go");
+  await pass("2s");
+  await run("note", "next");
+  await second.signal("go");
+  await pass("2s");
+  assert.deepEqual(ran, [[1], "next"]);
+});
+
+Deno.test("an item that names the key joins the list, which keeps its place", async () => {
+  const { ran, run } = setup();
   await run("submits", ["digest", "inherited", {}]);
   await run("digest", "named");
   await run("note", "next");
-  await pass("73h");
-  assert.deepEqual(ran, [["named"], "next", ["inherited"]]);
+  assert.deepEqual(ran, [["inherited", "named"], "next"]);
+});
+
+Deno.test("a list that is rescheduled keeps that time, and its place", async () => {
+  const { client, pass, ran, run } = setup();
+  await run("submits", ["digest", 1, {}]);
+  const { jobs: [list] } = await client.jobs({ name: "digest" });
+  await client.job(list!.id).update({ delay: "1h" });
+  await run("note", "next");
+  await pass("59m");
+  assert.deepEqual(ran, []);
+  await pass("2m");
+  assert.deepEqual(ran, [[1], "next"]);
 });
 
 Deno.test("detached children and undos that inherit the key block nothing", async () => {
@@ -228,7 +293,7 @@ Deno.test("more reminders than a commit has deadlines for are not overtaken eith
   assert.deepEqual([ran.length, ran.at(-1)], [92, "after"]);
 });
 
-Deno.test("an item that inherits the key, and so takes no place yet, gets no warning about its order", async () => {
+Deno.test("an item that inherits the key gets no warning about its order", async () => {
   const { run, log } = setup();
   const { id } = await run("submitsBoth");
   assert.doesNotMatch(`${await log(id)}`, /ordered key/);

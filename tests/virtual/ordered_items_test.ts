@@ -301,7 +301,7 @@ Deno.test("a list stays open for a cancelled job, and for one of another key or 
   assert.deepEqual(await outcome(), ["remove", "remove", ["v1", "v2"]]);
 });
 
-Deno.test("an item that names its key joins no list that takes its place later", async () => {
+Deno.test("an item that names its key stays behind one that has inherited it", async () => {
   const { node, client, submit, send, outcome } = await scene();
   await client.queues.put("default", { perKey: { ordered: true, inherit: true } });
   await submit(remove({ delay: "10m" }));
@@ -311,7 +311,7 @@ Deno.test("an item that names its key joins no list that takes its place later",
   });
   await node.pass("1s");
   await submit(upsert("named"));
-  assert.deepEqual(await outcome(), ["remove", ["named"], ["inherited"]]);
+  assert.deepEqual(await outcome(), ["remove", ["inherited", "named"]]);
 });
 
 Deno.test("behind any backlog, a list fills until a job follows it, even if it joins again (order.ST1)", async () => {

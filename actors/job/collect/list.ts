@@ -39,11 +39,6 @@ export function isItem<Spec extends Collecting>(spec: Spec): spec is OpenSpec<Sp
   return isOpen(spec) && spec.collect.count === 0;
 }
 
-/** The time of this job, or of the list that this item would begin. */
-export function dueAtMs(spec: JobSpec): number {
-  return spec.runAtMs + (isItem(spec) ? spec.collect.waitMs : 0);
-}
-
 /** The spec of an item that becomes a job by itself, such as a failed one. Its handler gets a list of one. */
 export function uncollected(spec: JobSpec): JobSpec {
   const { collect: _, ...plain } = spec;

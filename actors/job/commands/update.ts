@@ -80,10 +80,13 @@ function specWith(job: JobState, { runAtMs, retry, expiry, tags, ...rest }: JobC
     ? job.spec
     : withoutExpiry(job.spec);
   const { concurrencyKey = base.concurrencyKey } = rest;
+  // A list that is given a time must keep it, whoever waits behind it (order.T9).
+  const isAskedFor = concurrencyKey !== base.concurrencyKey ||
+    keyOrigin === "submitter" && base.collect && runAtMs !== undefined;
   const spec = {
     ...base,
     ...rest,
-    ...(keyOrigin && concurrencyKey === base.concurrencyKey && { keyOrigin }),
+    ...(keyOrigin && !isAskedFor && { keyOrigin }),
     ...(followsPriority && rest.priority === undefined && { followsPriority }),
     ...(tags !== undefined && { tags: [...new Set(tags)] }),
     retry: retryWith(job, retry),

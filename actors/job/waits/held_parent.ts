@@ -1,6 +1,7 @@
 /**
  * HeldParent: a job that is retried takes the last place of its ordered key, and its attached children wait with it.
- * So do its undos, if it ends before its turn.
+ * So do its undos, if it ends before its turn. One that first waits for its parents in a flow has no place yet, and holds
+ * them from its retry on.
  *
  * Intuition: children take no place, so they would run beside the job that has the turn. Whoever is about to retry or
  * create one asks the job first. A held job notes that, and repeats the news when it is no longer held.
@@ -12,6 +13,7 @@
  */
 import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
 import type { ActorId } from "../../../runtime/ids.ts";
+import { needsTurn, type TurnTerms } from "../../order/turns.ts";
 import { isBlockedBy } from "../blockers.ts";
 import type { JobMessage } from "../messages.ts";
 import type { JobState } from "../state.ts";
@@ -32,41 +34,62 @@ import { isUndoing } from "./state.ts";
 const REMINDER_AFTER_MS = 600_000;
 
 export function isHeldParent(job: JobState): boolean {
-  return job.waits !== undefined && isBlockedBy(job, "turn") &&
-    (job.finishedAtMs === null || isUndoing(job));
+  if (job.waits === undefined) return false;
+  if (isBlockedBy(job, "turn")) return job.finishedAtMs === null || isUndoing(job);
+  return job.waits.holdsChildren === true && isBeforePlace(job);
+}
+
+function isBeforePlace(job: JobState): boolean {
+  return job.turn === undefined && isBlockedBy(job, "parents");
 }
 
 /** `hold-children`: refused if the job's children may go on (waits.HP1). */
 export function holdChildren(
   job: JobState,
   { isReminder }: Extract<JobMessage, { kind: "hold-children" }>,
-  { id, nowMs, nextVersion: version }: ReducerContext,
+  context: ReducerContext,
 ): JobStep {
   if (!isHeldParent(job)) return refused(job, "it doesn't wait for its turn");
   if (job.waits!.holdsChildren && !isReminder) return unchanged(job);
-  const later = { from: id, nowMs: nowMs + REMINDER_AFTER_MS, version };
-  const step = withInserts(unchanged({ ...job, waits: { ...job.waits!, holdsChildren: true } }), [
-    draftOfChildNews(later, { ...newsFor(id, job), remind: id }),
-  ]);
+  const step = holding(unchanged(job), context);
   if (job.finishedAtMs === null || isReminder) return step;
   return withLogLine(
     step,
-    `${new Date(nowMs).toISOString()} the undos wait for this job's turn in the order of its key ` +
-      `"${job.spec.concurrencyKey}"`,
+    `${new Date(context.nowMs).toISOString()} the undos wait for this job's turn in the order of ` +
+      `its key "${job.spec.concurrencyKey}"`,
   );
 }
 
-/** Repeats the news when the job has its turn or no place, and at its end, for which it needs its children's outcomes. */
-export function releaseChildren(
+/**
+ * Holds the children of a job that is retried before it may take its place. Repeats their news when the job has its turn
+ * or needs none, and at its end, for which it needs its children's outcomes.
+ */
+export function holdOrReleaseChildren(
   step: JobStep,
-  { before, context: { id, nowMs } }: JobChange,
+  { before, context }: JobChange,
+  terms: TurnTerms,
 ): JobStep {
   const job = step.state;
-  if (!job.waits?.holdsChildren) return step;
+  if (job.waits === undefined) return step;
+  if (!job.waits.holdsChildren) {
+    const mustHold = before.finishedAtMs !== null && isBeforePlace(job) && needsTurn(job, terms) &&
+      job.waits.open.some(({ child }) => child !== undefined);
+    return mustHold ? holding(step, context) : step;
+  }
   if (isHeldParent(job) && job.finishedAtMs === before.finishedAtMs) return step;
+  const { id, nowMs } = context;
   const released = withState(step, { ...job, waits: { ...job.waits, holdsChildren: undefined } });
   // Without a version, because the commit may have other news of the job.
   return withInserts(released, [draftOfChildNews({ from: id, nowMs }, newsFor(id, job))]);
+}
+
+/** (waits.HP2) */
+function holding(step: JobStep, { id, nowMs, nextVersion: version }: ReducerContext): JobStep {
+  const job = step.state;
+  const later = { from: id, nowMs: nowMs + REMINDER_AFTER_MS, version };
+  return withInserts(withState(step, { ...job, waits: { ...job.waits!, holdsChildren: true } }), [
+    draftOfChildNews(later, { ...newsFor(id, job), remind: id }),
+  ]);
 }
 
 function newsFor(id: ActorId, { waits, spec }: JobState): ChildNews {

@@ -55,7 +55,7 @@ import { createWithinQuota, reserveChange } from "../reserve_quota.ts";
 import type { JobNaming, SubmitOutcome } from "../service.ts";
 import { isSameRequest } from "./fingerprint.ts";
 import { KeyLines, type Rounds, type Waiting } from "./key_lines.ts";
-import { giveUpReservation, joiningOf, keepsOrder, needsPlaceNow } from "./list_order.ts";
+import { giveUpReservation, joiningOf, keepsOrder } from "./list_order.ts";
 import type { SubmissionDeps } from "./needs.ts";
 import { askForKey, BUSY_MS_MAX, BUSY_PAUSE_MS } from "./shared_key.ts";
 import { namedId } from "./submission.ts";
@@ -264,8 +264,7 @@ class ListsOfKey implements Rounds {
     const { system, clock, queues, quotas } = deps;
     const jobId = latest.jobId!;
     const { spec } = items[0]!;
-    const inOrder = items.filter(({ spec }) => keepsOrder(deps, spec));
-    const ordered = (inOrder.find((item) => needsPlaceNow(deps, item.spec)) ?? inOrder[0])?.spec;
+    const ordered = items.find(({ spec }) => keepsOrder(deps, spec))?.spec;
     const joining = ordered && await joiningOf(deps, ordered, { jobId, since: latest.pageMark });
     if (quotas?.holds(spec)) {
       const after = { queue: spec.queue, payload: additionOf(items).payloads };
@@ -304,11 +303,8 @@ class ListsOfKey implements Rounds {
     const pageMark = isOrdered ? await readPageMark(system, keyIdOf(first), reserved) : undefined;
     const nowMs = clock.wallMs();
     const jobId = listIdIn(this.line, reserved?.place[0].split("@")[1] ?? deps.ids.next(nowMs));
-    // An item that needs a place can't be in a list that takes none, or takes it later.
-    const needsMore = isOrdered ? needsPlaceNow : keepsOrder;
-    const end = needsPlaceNow(deps, first)
-      ? -1
-      : items.findIndex((item) => needsMore(deps, item.spec));
+    // An item that needs a place can't be in a list that takes none.
+    const end = isOrdered ? -1 : items.findIndex(({ spec }) => keepsOrder(deps, spec));
     const alike = items.slice(0, countAlike(first, items.map(({ spec }) => spec)));
     const { taken, isFull } = offer(first, end < 0 ? alike : alike.slice(0, end));
     const list = newList(first, { items: taken, nowMs });

@@ -16,7 +16,7 @@ import {
 import { joinKeys } from "../../../actors/order/join_driver.ts";
 import type { PageMark } from "../../../actors/order/page.ts";
 import { readStanding } from "../../../actors/order/standing_driver.ts";
-import { joinsWhenDue, keyIdOf, takesPlace } from "../../../actors/order/turns.ts";
+import { keyIdOf, takesPlace } from "../../../actors/order/turns.ts";
 import type { ActorId } from "../../../runtime/ids.ts";
 import { ifReadable } from "../../../runtime/unreadable.ts";
 import type { SubmissionDeps } from "./needs.ts";
@@ -35,11 +35,6 @@ export function keepsOrder({ queues }: Pick<SubmissionDeps, "queues">, spec: Job
   return takesPlace(spec) && queues.isOrdered(spec.queue);
 }
 
-/** Tells whether the list of such an item must have that place before it is due (order.T7). */
-export function needsPlaceNow(deps: Pick<SubmissionDeps, "queues">, item: JobSpec): boolean {
-  return keepsOrder(deps, item) && item.keyOrigin !== "submitter";
-}
-
 /** What the order of its key asks of an item for the list `jobId` (collect.C4). `since`: as in `readStanding`. Rejects with `Fault`. */
 export async function joiningOf(
   deps: SubmissionDeps,
@@ -56,10 +51,8 @@ export async function joiningOf(
   const stored = await system.read(list.jobId);
   const job = stored && ifReadable(() => decodeJob(stored));
   if (job === undefined || !isOpen(job.spec)) return JOINS;
-  const isLate = joinsWhenDue(job) && job.turn === undefined && needsPlaceNow(deps, item);
-  if (isLate || !takesPlace(job.spec)) return CLOSES;
-  // One that has inherited its key, or is from before the queue was ordered, takes the last place when it is due.
-  if (job.turn === undefined) return JOINS;
+  // One from before the queue was ordered takes the last place when it is due, so later jobs would overtake the item.
+  if (job.turn === undefined) return CLOSES;
   await joinKeys(deps, [stored!]);
   return (await read()).kind === "followed" ? CLOSES : JOINS;
 }
