@@ -14,6 +14,7 @@ import { dropEarlierRun, endHold, tellRelatives } from "./aftermath.ts";
 import { settleList } from "./collect/additions.ts";
 import { keepCancelTime } from "./deadlines/cancel_after.ts";
 import { explainDeadline, takeDeclaredDeadline } from "./deadlines/declared_deadline.ts";
+import { noteLeftovers } from "./leftovers.ts";
 import { withLogLines } from "./log_lines.ts";
 import type { JobMessage } from "./messages.ts";
 import { receive } from "./receive.ts";
@@ -61,6 +62,7 @@ const STAGES: readonly Stage[] = [
   dropEarlierRun,
   discardChunks,
   settleList,
+  noteLeftovers,
   routeJob,
   noteSkippedVersions,
   // Alerts, webhooks and flows must hear of the job as all the stages above have left it.
@@ -92,6 +94,7 @@ export function decide(
   if (outOfTurn !== undefined) return outOfTurn;
   let step = receive(before, message, context, terms);
   if (step.state === before) return withRecheck(step, message, context); // (job.J2)
+  if (before.purged) return step;
   const change = { before, message, context };
   for (let at = 0; at < STAGES.length; at++) step = STAGES[at]!(step, change, terms);
   return withRecheck(withLogLines(step, change, terms), message, context);

@@ -10,17 +10,15 @@ import { kindOfObserver } from "../schedule/ids.ts";
 import { settleLateJob } from "../unique/late_job_driver.ts";
 import { passOnSignals } from "../unique/successor_driver.ts";
 import { decodeJob, JOB_KIND } from "./codec.ts";
-import { ITEMS_STREAM } from "./collect/additions.ts";
-import { isOpen } from "./collect/list.ts";
 import { endsOfRelays, receiptBehaviour } from "./collect/receipt_life_driver.ts";
 import { decodeReceipt, RECEIPT_KIND } from "./collect/receipts_driver.ts";
 import { journalsOfRun } from "./continuing.ts";
 import { observersBy } from "./events.ts";
+import { journalsOf } from "./journals.ts";
+import { endLeftovers } from "./leftovers_driver.ts";
 import { LOG_STREAM } from "./state.ts";
-import { journalsOfStream } from "./stream/state.ts";
 import { CHILD_NEWS_MARK, CHILD_OUTBOX } from "./waits/outbox.ts";
 import { ChildNewsDriver } from "./waits/outbox_driver.ts";
-import { fanOutJournalsOf } from "./waits/state.ts";
 
 /** Entries that are told at once; the others wait for a moment. */
 const NEWS_AWAKE_MAX = 512;
@@ -41,6 +39,7 @@ export const jobFeature = {
       quotas,
       passOnSignals: (id) => passOnSignals(system, id, clock.wallMs()),
       settleLateJob: (id) => settleLateJob(system, id),
+      endLeftovers: (job) => endLeftovers(system, job),
       tellKey: (id, jobId) =>
         system.signal({ kind: kindOfObserver(id), id }, { kind: "job-over", jobId }),
       nowMs: () => clock.wallMs(),
@@ -62,16 +61,9 @@ function readJob(snapshot: Snapshot): void {
   for (const text of [spec.payload, result, checkpoint]) if (text !== "null") JSON.parse(text);
 }
 
-/** Nothing reads the journals of a job's earlier runs. */
 function journalsOfJob(snapshot: Snapshot): readonly string[] {
   // Whatever writes a line for a job has changed the job before, or does so in the same commit.
   if (snapshot.version === 1) return [];
-  const { run, waits, spec, stream } = ifReadable(() => decodeJob(snapshot)) ?? {};
-  return [
-    LOG_STREAM,
-    ...spec && isOpen(spec) ? [ITEMS_STREAM] : [],
-    ...journalsOfRun({ run, waits }),
-    ...waits === undefined ? [] : fanOutJournalsOf(waits),
-    ...stream === undefined ? [] : journalsOfStream(stream),
-  ];
+  const job = ifReadable(() => decodeJob(snapshot));
+  return job === undefined ? [LOG_STREAM, ...journalsOfRun({})] : journalsOf(job);
 }

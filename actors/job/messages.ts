@@ -37,6 +37,11 @@ export interface ExecutorPlace {
   readonly boot: InstanceId;
 }
 
+/** A command that is meant for a list only while that has so many items. */
+export interface IfItems {
+  readonly ifItems?: number;
+}
+
 /** A user's command. */
 interface Signed {
   /** The user, as in `JobSpec.submitter`; absent: unknown. */
@@ -258,7 +263,7 @@ type JobOrder =
   /** A user takes a failed job out of the inbox, or puts it back. */
   | Signed & { readonly kind: "dismiss" | "restore" }
   /** A user cancels it; with `ifQueuedBeforeMs`, only if it has been waiting since before then. */
-  | Signed & {
+  | Signed & IfItems & {
     readonly kind: "cancel";
     readonly ifQueuedBeforeMs?: number;
     /** Only if it has this version (unique.Q12). */
@@ -370,7 +375,7 @@ type JobOrder =
   /** A user runs a scheduled or retrying job now. */
   | Signed & { readonly kind: "run-now" }
   /** The same for one of many, at `atMs` at the latest. It ends no sleep but a step's backoff. */
-  | Signed & { readonly kind: "hurry"; readonly atMs?: number }
+  | Signed & IfItems & { readonly kind: "hurry"; readonly atMs?: number }
   /** A later submission with the same key replaces the spec. */
   | {
     readonly kind: "supersede";
@@ -391,8 +396,6 @@ export type JobReply =
     readonly warning?: string;
     /** To a request of an attempt: that is current, but asks for more than a job may have. */
     readonly refusal?: string;
-    /** To `purge`: the unique key that the job had. */
-    readonly uniqueKey?: string;
     /** With `refusal`: a later attempt may succeed. */
     readonly mayRetry?: true;
     /** To `wait`. `nextMs`: when the first awaited wait ends by itself. */

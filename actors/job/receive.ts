@@ -6,7 +6,7 @@ import type { ReducerContext } from "../../runtime/actor/behaviour.ts";
 import { unreachable } from "../../runtime/fault.ts";
 import { goAhead, takeTurn } from "../order/turns.ts";
 import { isBlockedBy } from "./blockers.ts";
-import { collect } from "./collect/additions.ts";
+import { collect, hasMoreItems } from "./collect/additions.ts";
 import { failKeylessList } from "./collect/required_key.ts";
 import { amend } from "./commands/amend.ts";
 import { cancel, cancelQueued, hurry, revoke, runNow, supersede } from "./commands/commands.ts";
@@ -22,6 +22,7 @@ import { beginDeadlineOf, expire, isExpired } from "./deadlines/expiry.ts";
 import { withDeclaredDelivery } from "./declared_delivery.ts";
 import { adopted, ended, supervise } from "./ending.ts";
 import { reindex, setDismissed } from "./failure/dismiss.ts";
+import { withToldDeadline } from "./leftovers.ts";
 import type { JobMessage, StartMessage } from "./messages.ts";
 import { isOwn } from "./ownership.ts";
 import { checkpoint, commitStart, deadline, news, progress } from "./reports.ts";
@@ -56,7 +57,12 @@ export function receive(
   if (onBehalfOf !== undefined && !isOwn(job, onBehalfOf)) {
     return unchanged(job, { kind: "missing" }); // (ownership.J20)
   }
-  if (job.purged) return refused(job, "it is deleted"); // (job.J17)
+  if (job.purged && !(message.kind === "purge" && message.ifPastRetention)) {
+    return refused(job, "it is deleted"); // (job.J17)
+  }
+  if ("ifItems" in message && hasMoreItems(job, message)) {
+    return refused(job, "an item has joined its list in the meantime"); // (services.BK3)
+  }
   if (message.supervisor !== undefined && !isSupervisor(job, message)) {
     return refused(job, "that node doesn't supervise the job's attempt"); // (worker.L1)
   }
@@ -128,7 +134,7 @@ export function receive(
     case "restore":
       return setDismissed(job, message.kind === "dismiss");
     case "deadline":
-      return deadline(job, message, context);
+      return withToldDeadline(deadline(job, message, context));
     case "handler-known":
       return handlerKnown(job);
     case "cancel":
@@ -165,7 +171,7 @@ export function receive(
     case "purge":
       return message.ifPastRetention
         ? purgeIfPastRetention(job, context)
-        : withTombstone(purge(job), job, context);
+        : withTombstone(purge(job, context.nowMs), job, context);
     case "forget-parent":
       return forgetParent(job, message.key, context);
     case "observe":

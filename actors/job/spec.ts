@@ -82,7 +82,7 @@ export interface ItemList {
   readonly bytesMax: number;
   /** 0: this is the submission of an item, which is the payload. */
   readonly count: number;
-  /** Of an item whose options depart from its handler's (collect/variant_driver.ts). */
+  /** Of an item that names options (collect/variant_driver.ts). Empty: they are its handler's. */
   readonly variant?: string;
   /**
    * Present while it takes items: the ids of those that it has, how many lines of its journal it includes, and its size,

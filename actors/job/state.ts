@@ -185,6 +185,12 @@ export interface JobState {
   readonly tail?: { readonly lines: number; readonly storedChars: number } | undefined;
   /** It was purged: its data is gone, and the row is deleted soon (purge.ts). */
   readonly purged?: true;
+  /** A repetition has created it, so its first try may still come (job.TS2). */
+  readonly keepsId?: true;
+  /** It may have deadline actors that its spec doesn't tell of (leftovers.ts). */
+  readonly hasOldDeadlines?: true;
+  /** When the latest item has joined its list, ms; absent: at its creation. */
+  readonly lastItemAtMs?: number;
   /** It is failed, and a user has taken it out of the inbox. Stored in its labels only. */
   readonly dismissed?: true;
   /** It has failed, and its parent has not failed for it (waits/handled.ts). */

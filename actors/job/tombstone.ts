@@ -5,8 +5,10 @@
  * or lets it go earlier than that, stores a tombstone in the same commit. It is named after the minute of the job's
  * creation, so an id can be used again, and the jobs from before a submission's first try don't count for it.
  *
- * Invariant: job.TS1. For `TOMBSTONE_KEPT_MS` after a job's creation, the store has the job or its tombstone, unless the
- * retention that it was submitted with is over.
+ * Invariants: job.TS1. For `TOMBSTONE_KEPT_MS` after a job's creation, the store has the job or its tombstone, unless the
+ * retention that it was submitted with is over. job.TS2. A first try looks for no tombstone, and can arrive after its
+ * repetition. So a job that a repetition has created keeps its id for that time, if need be as an empty row, or until a
+ * first try has asked for the id (submit.F3).
  * Not here: the repetition's side (services/jobs/submit/earlier_job.ts).
  * @module
  */

@@ -18,7 +18,7 @@
  * Not here: the decision (dedup_rule.ts), and a job that is stored after its reservation has gone (late_job_driver.ts).
  * @module
  */
-import type { Behaviour, ReducerContext, Step } from "../../runtime/actor/behaviour.ts";
+import type { Behaviour, Step } from "../../runtime/actor/behaviour.ts";
 import { unreachable } from "../../runtime/fault.ts";
 import { type ActorId, actorId } from "../../runtime/ids.ts";
 import type { Draft, Indexing, Snapshot } from "../../runtime/snapshot.ts";
@@ -26,7 +26,6 @@ import { decoded, withFields } from "../../runtime/unreadable.ts";
 import { draftsOfJob } from "../deadline/job_drafts.ts";
 import type { JobSpec } from "../job/spec.ts";
 import type { FirstSignals } from "../job/waits/key_signal_state.ts";
-import { draftOfChildNews } from "../job/waits/outbox.ts";
 import { type KeyHolder, RELEASED_UNTIL_MS } from "./dedup_rule.ts";
 
 /** `Snapshot.kind` of a unique key. */
@@ -39,8 +38,6 @@ export const HOLDER_CHECK_EVERY_MS = 600_000;
 export const KEPT_AFTER_START_MS = 300_000;
 /** How often the end that a job waits for is requested again, ms: its notification may be lost with a node. */
 export const PREDECESSOR_CHECK_EVERY_MS = 5_000;
-/** When the job of a dropped reservation is looked for, ms. */
-const LATE_JOB_LOOKS_MS = [10_000, 60_000, 600_000];
 
 /** A unique key's state. */
 export interface UniqueKeyState {
@@ -131,8 +128,7 @@ export const uniqueKeyBehaviour: Behaviour<
   kind: UNIQUE_KEY_KIND,
   decode: decodeUniqueKey,
   encode: (state) => ({ head: JSON.stringify(state), index: indexingOf(state) }),
-  receive: (state, message, context) =>
-    withLateJobLooks(receive(state, message, context.nowMs), state, context),
+  receive: (state, message, { nowMs }) => receive(state, message, nowMs),
   wakes: { wake: () => ({ kind: "wake" }), overdue: null },
   insertsNewId: (message) => message.kind === "admit" && message.hasNewId === true,
   blank: {
@@ -210,19 +206,6 @@ function receive(
     default:
       return unreachable(message);
   }
-}
-
-/** `step`, with outbox entries if it drops a reservation, whose job may still be on its way to the store. */
-function withLateJobLooks(
-  step: UniqueKeyStep,
-  { holder }: UniqueKeyState,
-  { id, nowMs, nextVersion: version }: ReducerContext,
-): UniqueKeyStep {
-  if (holder?.stage !== "reserved" || step.state.holder?.claim === holder.claim) return step;
-  const looks = LATE_JOB_LOOKS_MS.map((afterMs) =>
-    draftOfChildNews({ from: id, nowMs: nowMs + afterMs, version }, { late: actorId(holder.jobId) })
-  );
-  return { ...step, carries: { inserts: [...step.carries?.inserts ?? [], ...looks] } };
 }
 
 /** (unique.Q4, unique.Q5) */

@@ -1,8 +1,8 @@
 /**
  * LateJobDriver: releases or deletes a job with an id of its own that was stored after its reservation had gone.
  *
- * Intuition: its submitter does that, unless it has died or given up. So a key that drops a reservation leaves outbox
- * entries, which look for the job later. If no other job has taken the key, submissions may have been answered with
+ * Intuition: its submitter does that, unless it has died or given up. So the job is stored in one batch with an outbox
+ * entry, which is due however late that is. If no other job has taken the key, submissions may have been answered with
  * this one, so it runs.
  *
  * Invariant: unique.Q12. The job is read before its key, and cancelled only in the version that was read. A repetition
@@ -39,6 +39,8 @@ export async function settleLateJob(
   const key = await system.read(keyId);
   const holder = key && decodeUniqueKey(key).holder;
   if (holder?.jobId === id) {
+    // The key may have missed the job a moment ago, and be about to drop the reservation.
+    if (holder.stage === "reserved") throw unsettled();
     if ((holder.stage ?? holder.after) !== undefined) return;
     const asked = await system.ref<UniqueKeyMessage, UniqueKeyReply>(UNIQUE_KEY_KIND, keyId).ask({
       kind: "readmit",

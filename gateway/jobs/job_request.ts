@@ -430,8 +430,8 @@ function areHandlersRules(
 function withVariant(item: JobTemplate, defaults: JobDefaults): JobTemplate {
   const { name, queue, collect } = item;
   const plain = jobTemplate({ name, queue, payload: [], collect: false }, defaults);
-  const variant = plain.ok ? variantOf(item, plain.template) : undefined;
-  return collect && variant !== undefined ? { ...item, collect: { ...collect, variant } } : item;
+  const variant = plain.ok && variantOf(item, plain.template) || "";
+  return collect ? { ...item, collect: { ...collect, variant } } : item;
 }
 
 /** Tells whether a job in this queue takes the priority of the work that it belongs to (place.KP5). */

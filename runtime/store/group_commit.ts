@@ -18,6 +18,8 @@
  *   store.G5. `quiet` waits for what was submitted before it and for nothing else.
  *   store.G6. Deferrable writes get a commit of their own only after `DEFERRED_WRITE_MS` without a commit, or for
  *       `idle` and `quiet`.
+ *   store.G7. A write with `staysWithNext` is in one batch with the next write of its list. For the bytes of store.G3,
+ *       the two are a single one.
  * Not here: what an outcome means; that a `timeout` leaves it unknown is its receiver's business.
  * @module
  */
@@ -76,6 +78,10 @@ class Waiting {
     this.bytes = bytesOf(write);
     this.weight = writesOf(write);
   }
+}
+
+function staysWithNext({ write }: Waiting): boolean {
+  return write.kind === "insert" && write.staysWithNext === true;
 }
 
 /** How many consumed entries the front of the queue may hold before it is cut: copying is rare, memory is bounded. */
@@ -162,7 +168,8 @@ export class GroupCommit {
       if (!isDeferrable(waiting.write)) this.#endDeferral();
       else if (this.#deferral === undefined) this.#defer();
       // The store can begin with a full batch while this turn makes the rest.
-      if (this.#queue.length - this.#first === this.#writesMax) this.#send();
+      const isFull = this.#queue.length - this.#first === this.#writesMax;
+      if (isFull && !staysWithNext(waiting)) this.#send();
     }
     if (taken > 0) this.#schedule();
     if (taken === writes.length) return;
@@ -276,7 +283,13 @@ export class GroupCommit {
       bytes += next.bytes;
       writes += next.weight;
       const full = writes > this.#writesMax || bytes > BATCH_BYTES_MAX;
-      if (full && end > this.#first) break;
+      if (full && end > this.#first) {
+        if (!staysWithNext(this.#queue[end - 1]!)) break;
+        if (end - 1 > this.#first) { // (store.G7)
+          this.#bytesInFlight -= this.#queue[--end]!.bytes;
+          break;
+        }
+      }
       this.#bytesInFlight += next.bytes;
     }
     const batch = this.#queue.slice(this.#first, end);

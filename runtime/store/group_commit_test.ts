@@ -85,6 +85,23 @@ Deno.test("submit() keeps to the size of commit that the store likes (store.G3)"
   assert.deepEqual(store.sizes(), [160, 160]);
 });
 
+Deno.test("no batch ends between a write and the one that it stays with (store.G7)", async () => {
+  const large = insert("large", { body: "x".repeat(BATCH_BYTES_MAX) });
+  const cases = [
+    [BATCH_WRITES_MAX - 1, insert("job"), [BATCH_WRITES_MAX - 1, 2]],
+    [1, large, [1, 2]],
+    [0, large, [2]],
+  ] as const;
+  for (const [before, next, sizes] of cases) {
+    const { store, commit, submitMany } = setup();
+    submitMany(before);
+    commit.submitAll([0, 1], [{ ...insert("entry"), staysWithNext: true }, next], () => {});
+    await settled();
+    await store.calls[0]?.answer();
+    assert.deepEqual(store.sizes(), sizes);
+  }
+});
+
 Deno.test("submit() sends a full batch within the turn", () => {
   const { store, submitMany } = setup();
   submitMany(BATCH_WRITES_MAX + 1);

@@ -40,6 +40,8 @@ export interface Insert {
   readonly transition?: Pick<Transition, "epoch" | "head" | "index">;
   /** False: even a store whose memory is full takes it (store.S9); absent: it doesn't. */
   readonly needsRoom?: false;
+  /** The next write goes in the same batch (store.G7). Stores ignore this. */
+  readonly staysWithNext?: true;
 }
 
 /** What is applied together with a transition, in the same commit (store.S8). */

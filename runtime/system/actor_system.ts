@@ -15,10 +15,11 @@ export type CreateOutcome =
   | { readonly kind: "created"; readonly snapshot: Snapshot }
   | { readonly kind: "exists" };
 
-/** An actor to insert; `receipt`: in place of this row of the store's inbox (store.I1). `needsRoom`: as in `Insert`. */
+/** An actor to insert; `receipt`: in place of this row of the store's inbox (store.I1). The others are as in `Insert`. */
 export type NewActor = Omit<Draft, "shard"> & {
   readonly receipt?: number | undefined;
   readonly needsRoom?: false | undefined;
+  readonly staysWithNext?: true | undefined;
 };
 
 /** Called once for each actor of a batch, with its place there, and before its wake-up has any effect. It must not throw. */

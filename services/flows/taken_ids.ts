@@ -5,7 +5,7 @@
 import type { FlowPlan } from "../../actors/flow/spec.ts";
 import { isBlockedBy } from "../../actors/job/blockers.ts";
 import { isOfBullmq } from "../../actors/job/bullmq.ts";
-import { label, queueOfTally } from "../../actors/job/codec.ts";
+import { isPurged, label, queueOfTally } from "../../actors/job/codec.ts";
 import { ownJob } from "../../actors/job/ownership.ts";
 import { isUnderWay } from "../../actors/job/upfront.ts";
 import type { ActorId } from "../../runtime/ids.ts";
@@ -37,7 +37,7 @@ export async function checkJobIds(
   const joining: ActorId[] = [];
   const unlisted: ActorId[] = [];
   for await (const { id, index } of readEach(indexes, jobIds, { indexOnly: true })) {
-    if ((index.expireAtMs ?? Infinity) <= nowMs) continue;
+    if (isPurged({ index }) || (index.expireAtMs ?? Infinity) <= nowMs) continue;
     if (queueOfTally(index.tally) !== byId.get(id)!.job.queue) {
       return { taken: { id, why: IN_OTHER_QUEUE }, warnings: [] };
     }

@@ -9,7 +9,7 @@
  * @module
  */
 import { decodeLine, stepStream } from "../../actors/job/attempt/step_journal.ts";
-import { decodeJob, JOB_KIND, parseTally } from "../../actors/job/codec.ts";
+import { decodeJob, isPurged, JOB_KIND, parseTally } from "../../actors/job/codec.ts";
 import type { JobMessage } from "../../actors/job/messages.ts";
 import { type RetryRules, withHandlerRules } from "../../actors/job/retry_policy.ts";
 import type { JobAmendment, JobChanges } from "../../actors/job/spec.ts";
@@ -382,7 +382,7 @@ class Jobs implements JobService {
       ...(keepsTime && { keepsTime }),
       ...(spreadMs !== undefined && { atMs: this.#deps.clock.wallMs() + delayOf(id, spreadMs) }),
     });
-    const act = async ({ id, version, resumption, order }: ChosenJob) => {
+    const act = async ({ id, version, ifItems, resumption, order }: ChosenJob) => {
       if (resumption !== undefined && resumption.retry !== "first") return undefined;
       const terms = {
         ...askedBy(request),
@@ -395,7 +395,7 @@ class Jobs implements JobService {
         ...(command === "retry" && isChildId(id) && { ifVersion: version }),
       };
       const asked = command === "run"
-        ? this.#ask(id, { kind: "hurry", ...terms })
+        ? this.#ask(id, { kind: "hurry", ...terms, ...(ifItems && { ifItems }) })
         : command === "retry"
         ? this.#retryInOrder(id, terms, order)
         : this.command(id, command, terms);
@@ -420,11 +420,11 @@ class Jobs implements JobService {
     query: { after: number; limit: number },
   ): Promise<readonly { n: number; text: string }[] | undefined> {
     if (!isJobId(id)) return undefined;
-    const lines = await this.#system.journal({ id, stream: LOG_STREAM, ...query });
-    // A journal goes with its job: only an empty one leaves open whether there is a job.
-    if (lines.length > 0) return lines;
-    const snapshot = await this.#reader.read(id);
-    return snapshot?.kind === JOB_KIND ? lines : undefined;
+    const [lines, [job]] = await Promise.all([
+      this.#system.journal({ id, stream: LOG_STREAM, ...query }),
+      this.#system.readAll([id], { indexOnly: true }),
+    ]);
+    return job?.kind === JOB_KIND && !isPurged(job) ? lines : undefined;
   }
 
   async steps(id: string, range: StepRange = {}): Promise<readonly JobStep[] | undefined> {

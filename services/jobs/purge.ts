@@ -22,7 +22,6 @@ import { SWEEP_ACTORS_MAX } from "../../runtime/limits.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { mapConcurrently } from "./concurrently.ts";
-import { endLeftovers, type PurgedJob } from "./leftovers.ts";
 import { readEach } from "./read_each.ts";
 import type { Unmet } from "./requests.ts";
 import { releasingThrottle } from "./throttle_release.ts";
@@ -34,7 +33,7 @@ export type PurgeOutcome = {
   readonly warnings?: string[];
 } | Unmet;
 
-type System = Pick<ActorSystem, "find" | "readAll" | "ref" | "sweep">;
+type System = Pick<ActorSystem, "readAll" | "ref" | "sweep">;
 
 /**
  * Purges jobs; their outcomes in the order of their ids, at most `LOAD_IDS_MAX` (services.PG1, ownership.J20). Rejects
@@ -51,14 +50,13 @@ export async function purgeJobs(
     const why = await forgetInFlow(system, { flowId, jobIds });
     if (why !== null) { for (const id of jobIds) kept.set(id, why); }
   }
-  const purged: PurgedJob[] = [];
   const outcomes = await mapConcurrently(
     ids,
     async (id) =>
       kept.get(id) ??
-        await releasingThrottle(system, id, () => purge(system, id, { onBehalfOf, purged })),
+        await releasingThrottle(system, id, () => purge(system, id, onBehalfOf)),
   );
-  if (purged.length > 0) await Promise.all([sweepPurged(system), endLeftovers(system, purged)]);
+  if (outcomes.some(({ kind }) => kind === "purged")) await sweepPurged(system);
   return outcomes;
 }
 
@@ -132,21 +130,16 @@ function refusedByFlow(flowId: string, general: string): Unmet {
   return { kind: "refused", state: "completed", why: `the flow ${flowId}: ${general}`, general };
 }
 
-/** Adds the job to `purged` if it is. */
 async function purge(
   system: System,
   id: ActorId,
-  { onBehalfOf, purged }: {
-    readonly onBehalfOf: OnBehalfOf | undefined;
-    readonly purged: PurgedJob[];
-  },
+  onBehalfOf: OnBehalfOf | undefined,
 ): Promise<PurgeOutcome> {
   const ref = system.ref<JobMessage, JobReply>(JOB_KIND, id);
   const outcome = await ref.ask({ kind: "purge", ...(onBehalfOf && { onBehalfOf }) });
   if (outcome.kind !== "replied") return unanswered(outcome);
   const { reply } = outcome;
   if (reply.kind === "refused" || reply.kind === "missing") return reply;
-  purged.push({ id, uniqueKey: reply.kind === "done" ? reply.uniqueKey : undefined });
   return { kind: "purged" };
 }
 

@@ -65,6 +65,7 @@ export const FEATURES = {
       advice: "remove the option from these schedules",
     },
   },
+  keptIds: { title: "jobs that keep their ids for a late first try" },
   // The previous release reads the following, but never finishes them. So they need no gate.
   keptSignals: {
     title: "signals that an ended job keeps for the next job of its key",

@@ -2,9 +2,9 @@
  * Checker of repeated submissions. Of the store it reads only which jobs there are, and with which payload they are
  * created and started. It knows nothing of tokens and tombstones.
  *
- * Invariants: sim.RP1. All tries of a call together create or start at most one job. The exception is a try of a job with an
- * id that was already on its way when the first job was created: the store can't know that a purged id is not to be used
- * again. sim.RP2. A call that is answered as accepted has a job.
+ * Invariants: sim.RP1. All tries of a call together create or start at most one job. The exception is a repetition of a job
+ * with an id that was already on its way when the first job was created: it has looked before it writes.
+ * sim.RP2. A call that is answered as accepted has a job.
  * @module
  */
 import { decodeJob, JOB_KIND } from "../../actors/job/codec.ts";
@@ -42,8 +42,8 @@ export class RepeatChecker {
     };
   }
 
-  /** A try of a job with an id leaves its client. */
-  sentWithId(call: string, number: number): void {
+  /** A repetition of a job with an id leaves its client. */
+  repeatedWithId(call: string, number: number): void {
     if (!this.#jobOfCall.has(call)) this.#excepted.add(`${call} ${number}`);
   }
 

@@ -83,7 +83,7 @@ class World extends WholeWorld {
     for (let number = 1;; number++) {
       const beganMs = clock.nowMs;
       const ageS = sinceMs === undefined ? 0 : Math.ceil((beganMs - sinceMs) / 1_000);
-      if (kind.includes("id")) observer.sentWithId(name, number);
+      if (kind.includes("id") && ageS > 0) observer.repeatedWithId(name, number);
       const got = await this.#send(call, { number, ageS });
       const answer = number > call.lostAnswers ? got : undefined;
       this.note(name, `${kind}, try ${number} after ${ageS} s: ${answer?.status ?? "no answer"}`);

@@ -213,7 +213,7 @@ Deno.test("the copy of a store goes on with an open list, and knows its items", 
     shards: 1,
     clock,
   });
-  assert.equal(records["item"], 20);
+  assert.equal(records["item"], 2 * 20, "a receipt, and for some minutes its line (collect.C5)");
 
   const { post, add, pass, got } = scene({ store, boot: "copy" as InstanceId });
   await pass("1s");

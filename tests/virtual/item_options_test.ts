@@ -158,6 +158,46 @@ Deno.test("a repetition is recognised whatever its options, and after its handle
   assert.notEqual(await post("c"), plain);
 });
 
+Deno.test("two tries of an item that are under way at once add it once, whatever their variants (collect.C5)", async () => {
+  const cases: [Json, Json, number][] = [
+    [{ priority: 5 }, { priority: 5 }, 5],
+    [{ priority: 1 }, { priority: 1 }, 5],
+    [{ priority: 1, id: "0".repeat(26) }, { priority: 1, id: "0".repeat(26) }, 5],
+    [{}, { tags: ["x"] }, 1],
+  ];
+  for (const [first, second, deployed] of cases) {
+    const { world, workerOf, until, pass, ask } = await protocolNode();
+    const declare = (id: string, priority: number) =>
+      workerOf(id, { handlers: [{ name: "greet", collect: { wait: "1h" }, priority }] }).work({});
+    const post = (job: Json) => {
+      const key = job.id === undefined && { "idempotency-key": "key" };
+      const headers = { "content-type": "application/json", ...key };
+      const body = JSON.stringify({ name: "greet", payload: "once", ...job });
+      const request = new Request("http://localhost/job", { method: "POST", headers, body });
+      return Promise.resolve(world.gateway.fetch(request));
+    };
+    await declare("old", 1);
+    // The first try stands still when it has read its receipt.
+    const readAll = world.system.readAll.bind(world.system);
+    const gate = Promise.withResolvers<void>();
+    world.system.readAll = async (ids, options) => {
+      const found = await readAll(ids, options);
+      if (!ids[0]?.endsWith("@unique")) return found;
+      world.system.readAll = readAll;
+      return await gate.promise.then(() => found);
+    };
+    const slow = post(first);
+    await pass(1_000);
+    await declare("new", deployed);
+    await pass(1_000);
+    assert.equal((await until(post(second))).status, 202);
+    gate.resolve();
+    await until(slow);
+    const { jobs } = await ask<{ jobs: Json[] }>("GET /jobs");
+    assert.deepEqual(payloadsOf(jobs), ['["once"]'], JSON.stringify(first));
+  }
+});
+
 Deno.test("items with different inherited keys share no list", async () => {
   const outcomeOf = async (options: (tenant: string) => Json) => {
     const comment = defineJob({
@@ -341,6 +381,49 @@ for (
     }
   });
 }
+
+const ACTIONS_ON_OPEN_LISTS = [
+  ["purge", { queued: true }],
+  ["cancel", {}],
+  ["run", { state: "scheduled" }],
+] as const;
+
+Deno.test("a bulk action leaves a list that an item joins after the search (services.BK3)", async () => {
+  for (const [command, terms] of ACTIONS_ON_OPEN_LISTS) {
+    const { world, ask, submit, job, pass, send } = await protocolNode();
+    const item = (payload: string) => ({ name: "greet", payload, collect: { wait: "5m" } });
+    const { id } = await submit(item("ann"));
+    await pass(1_000);
+    const find = world.system.find.bind(world.system);
+    world.system.find = async (query) => {
+      const page = await find(query);
+      if (page.snapshots.every((one) => one.id !== id)) return page;
+      world.system.find = find;
+      await send("POST /job", item("bob"));
+      return page;
+    };
+    const result = await ask<Json>(`POST /jobs/${command}`, { ...terms, search: "ann" });
+    assert.deepEqual([result.done, result.refused], [0, 1], command);
+    const { state, payload } = await job(id);
+    assert.deepEqual([state, payload], ["scheduled", ["ann", "bob"]]);
+  }
+});
+
+Deno.test("a bulk action spares a list with an item from after its asOf, unless it has the list's id", async () => {
+  for (const [command, terms] of ACTIONS_ON_OPEN_LISTS) {
+    const { ask, submit, pass } = await protocolNode();
+    const add = () => submit({ collect: { wait: "5m" } });
+    const act = (more: Json) => ask<Json>(`POST /jobs/${command}`, { ...terms, ...more });
+    const { id } = await add();
+    await pass(1_000);
+    const { asOf } = await act({ name: "greet", dryRun: true });
+    await pass(1_000);
+    await add();
+    const { done, spared } = await act({ name: "greet", asOf });
+    assert.deepEqual([done, spared], [0, 1], command);
+    assert.equal((await act({ ids: [id], asOf })).done, 1);
+  }
+});
 
 Deno.test("a search that finds a list's name or tag means all its items", async () => {
   for (const search of ["greet", "urgent"]) {

@@ -32,10 +32,10 @@ async function setup() {
   const createAll = system.createAll.bind(system);
   let insert = () => {};
   system.createAll = (drafts, done) => {
-    if (drafts[0]?.id !== ID) return createAll(drafts, done);
+    if (drafts.every(({ id }) => id !== ID)) return createAll(drafts, done);
     system.createAll = createAll;
     insert = () => createAll(drafts, () => {});
-    done(0, new Error("timed out"));
+    drafts.forEach((_, at) => done(at, new Error("timed out")));
   };
   const submissions = new UnorderedSubmissions({
     ...PLAIN_SUBMISSIONS,
@@ -55,11 +55,11 @@ async function setup() {
     insert();
     await time.pass("1s");
   };
-  return { client, time, system, runs, arrive };
+  return { client, time, system, store: world.store, runs, arrive };
 }
 
 Deno.test("a late job runs if no other has taken its key, which is then free again", async () => {
-  for (const lateness of ["5s", "5m"]) {
+  for (const lateness of ["5s", "5m", "11m"]) {
     const { client, time, runs, arrive } = await setup();
     await time.pass(lateness);
     await arrive();
@@ -76,6 +76,16 @@ Deno.test("a late job is deleted if another has taken its key", async () => {
   await time.pass("15s");
   await assert.rejects(client.job(ID).get(), { status: 404 });
   assert.deepEqual(runs, ["other"]);
+});
+
+Deno.test("a job that is so late that its key is forgotten is deleted", async () => {
+  const { client, time, store, runs, arrive } = await setup();
+  await time.pass("1h");
+  await store.sweep({ nowMs: time.nowMs, limit: 500 });
+  await arrive();
+  await time.pass("15s");
+  await assert.rejects(client.job(ID).get(), { status: 404 });
+  assert.deepEqual(runs, []);
 });
 
 Deno.test("a late job stays if a repetition gets it the key while it is being deleted", async () => {

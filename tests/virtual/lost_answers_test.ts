@@ -16,7 +16,13 @@ const requestLost: Mishap = () => Promise.reject(new TypeError("connection reset
 /** A client whose next requests meet `mishaps`. While it waits, the node has `pause` to run and delete jobs. */
 function setup({ config = {}, pause = "2m" } = {}) {
   const runs: unknown[] = [];
-  const handlers = [defineJob({ name: "work", run: (_, payload) => void runs.push(payload) })];
+  const handlers = [defineJob({
+    name: "work",
+    run: (ctx, payload) => {
+      ctx.log("ran");
+      runs.push(payload);
+    },
+  })];
   const world = makeWorld({ handlers, config, startMs: Date.parse("2027-01-01T00:00:00Z") });
   const time = new TimeKeeper(world, { patienceMs: 20_000 });
   const mishaps: Mishap[] = [];
@@ -37,7 +43,7 @@ function setup({ config = {}, pause = "2m" } = {}) {
       return mishaps.shift()?.(ask) ?? ask();
     },
   });
-  return { client, mishaps, runs, ages, time, pass };
+  return { client, mishaps, runs, ages, time, pass, clock: world.clock };
 }
 
 function isUntraceable(error: unknown): boolean {
@@ -396,7 +402,8 @@ Deno.test("a program purges a job and submits its id again, and that job is prot
   await client.submit("work", 4, { id: "own" });
   await runAndPurge(node);
   await time.pass("2m");
-  mishaps.push(lostAfter(() => runAndPurge(node)));
+  // A repetition has made the last job, so this call is asked to come again (submit.F3).
+  mishaps.push((ask) => ask(), lostAfter(() => runAndPurge(node)));
   await assert.rejects(client.submit("work", 5, { id: "own" }), isUntraceable);
   await time.pass("1m");
   assert.deepEqual(runs, [1, 2, 3, 4, 5]);
@@ -417,4 +424,87 @@ Deno.test("a repetition that is older than tombstones finds its job, but creates
     409,
     504,
   ]);
+});
+
+/** The client gives up its next request, which arrives when the result is called. */
+function holdUp({ mishaps }: Setup): () => Promise<Response> {
+  let arrive: () => Promise<Response>;
+  mishaps.push((ask) => requestLost(arrive = ask));
+  return () => arrive();
+}
+
+const NAMINGS = [{}, { id: "own" }, { idempotencyKey: "key" }, { id: "own", unique: { key: "k" } }];
+
+Deno.test("a first try that arrives after its repetition's job was deleted creates none (job.TS2)", async () => {
+  for (const naming of NAMINGS) {
+    for (const isPurged of [true, false]) {
+      const node = setup({ pause: "0s" });
+      const arrive = holdUp(node);
+      const retention = { completed: "1m" };
+      const job = await node.client.submit("work", "once", { ...naming, retention });
+      if (isPurged) {
+        await runAndPurge(node);
+        await assert.rejects(job.get(), { status: 404 });
+        const logs = await node.time.fetch(new Request(`http://localhost/job/${job.id}/logs`));
+        assert.equal(logs.status, 404);
+      }
+      await node.pass("9m");
+      assert.ok((await arrive()).status >= 500);
+      await node.pass("1m");
+      assert.deepEqual(node.runs, ["once"], JSON.stringify([naming, isPurged]));
+    }
+  }
+});
+
+Deno.test("a program can use the name of a repetition's job again, after its purge or retention", async () => {
+  for (const naming of NAMINGS.slice(1)) {
+    for (const isPurged of [true, false]) {
+      const node = setup({ pause: "0s" });
+      node.mishaps.push(requestLost);
+      await node.client.submit("work", 1, { ...naming, retention: { completed: "1m" } });
+      await (isPurged ? runAndPurge(node) : node.pass("2m"));
+      await node.client.submit("work", 2, naming);
+      await node.pass("1s");
+      assert.deepEqual(node.runs, [1, 2], JSON.stringify([naming, isPurged]));
+    }
+  }
+});
+
+Deno.test("an upfront flow can use the id of a repetition's purged job", async () => {
+  const node = setup({ pause: "0s" });
+  node.mishaps.push(requestLost);
+  await node.client.submit("work", 1, { id: "own" });
+  await runAndPurge(node);
+  const jobs = [{ key: "own", jobId: "own", job: { name: "work", payload: 2 } }];
+  await node.client.flows.submit({ upfront: true, jobs });
+  // The flow pauses between its tries by the monotonic clock.
+  for (let ticks = 0; ticks < 100 && node.runs.length < 2; ticks++) await node.clock.tick();
+  assert.deepEqual(node.runs, [1, 2]);
+});
+
+Deno.test("the repetition of a merged try isn't refused for another handler's job that came later", async () => {
+  for (const [hasRun, status] of [[true, 504], [false, 409]] as const) {
+    const node = setup();
+    const operator = operatorOf(node);
+    const unique = { key: "k", onConflict: "replace" } as const;
+    const send = (ageS: number) =>
+      node.time.fetch(
+        new Request("http://localhost/job", {
+          method: "POST",
+          headers: {
+            "content-type": "application/json",
+            "batch-token": "token",
+            "retry-age": String(ageS),
+          },
+          body: JSON.stringify({ name: "work", payload: "merged", unique }),
+        }),
+      );
+    await operator.submit("work", "first", { unique, delay: hasRun ? "1h" : 0 });
+    if (hasRun) assert.equal((await send(0)).status, 202);
+    await node.time.pass("1s");
+    await operator.submit("other", null, { unique, delay: "1h" });
+    if (!hasRun) await node.time.pass("1m");
+    assert.equal((await send(2)).status, status);
+    assert.deepEqual(node.runs, [hasRun ? "merged" : "first"]);
+  }
 });

@@ -1,8 +1,11 @@
 /** What the store keeps of a purged job. */
 import assert from "node:assert/strict";
 import { STORED_KINDS } from "../../actors/features.ts";
+import { JOB_KIND } from "../../actors/job/codec.ts";
+import type { JobMessage, JobReply } from "../../actors/job/messages.ts";
 import { defineJob } from "../../mod.ts";
 import { everyActor } from "../../node/doctor/every_actor.ts";
+import { actorId } from "../../runtime/ids.ts";
 import { createClient } from "../../sdk/typescript/client.ts";
 import { protocolNode } from "../support/protocol_node.ts";
 
@@ -82,4 +85,36 @@ Deno.test("a job that takes the id of a purged one keeps its deadline and its ke
   await pass(14 * MINUTE_MS);
   assert.equal((await job("late")).state, "cancelled");
   await assert.rejects(client.submit("work", null, { unique: held.unique }), { status: 409 });
+});
+
+Deno.test("nothing stays either if the purge breaks off after its commit", async () => {
+  const { client, world, until, pass, records } = await scene();
+  const before = await records();
+  const all = [
+    { delay: "10d", ...FAR },
+    { delay: "10d", id: "own", unique: { key: "a" } },
+    { delay: "10d", unique: { key: "b" } },
+    { delay: "10d", id: "changed", expires: "30d" },
+  ];
+  for (const options of all) {
+    const job = await client.submit("work", null, options);
+    if (job.id === "changed") await job.update({ expires: null });
+    await job.cancel();
+    const ref = world.system.ref<JobMessage, JobReply>(JOB_KIND, actorId(job.id));
+    await until(ref.ask({ kind: "purge" }));
+  }
+  await pass(15 * MINUTE_MS);
+  assert.deepEqual(await records(), before);
+});
+
+Deno.test("nor if a job without deadlines has had the id of a purged one for a while", async () => {
+  const { client, pass, records } = await scene();
+  const before = await records();
+  for (const options of [FAR, {}]) {
+    const job = await client.submit("work", null, { id: "again", ...options });
+    await pass(2 * MINUTE_MS);
+    await job.purge();
+  }
+  await pass(15 * MINUTE_MS);
+  assert.deepEqual(await records(), before);
 });

@@ -110,6 +110,7 @@ export class UpfrontDriver {
         return { ...(isMember ? report : asDeleted(report)), ...place };
       }
       if (planned.forgotten) return { ...asDeleted({ jobId, version: 0 }), ...place };
+      if (job?.keepsId) await this.#ask(jobId, { kind: "purge", ifPastRetention: true }); // (job.TS2)
       await this.system.sweep({ nowMs: PURGED_EXPIRE_AT_MS, limit: SWEEP_ACTORS_MAX });
       await delay(PAUSE_MS, { clock: this.clock }); // (submit.F2)
     }

@@ -17,7 +17,7 @@ import { encodeSpec } from "../codec.ts";
 import { dueWithin } from "../commands/commands.ts";
 import { withBody } from "../commands/respec.ts";
 import { isExpired } from "../deadlines/expiry.ts";
-import type { JobMessage } from "../messages.ts";
+import type { IfItems, JobMessage } from "../messages.ts";
 import type { JobSpec } from "../spec.ts";
 import { isUntouched } from "../start.ts";
 import type { JobState } from "../state.ts";
@@ -52,6 +52,10 @@ export function collect(job: JobState, message: Offered, context: ReducerContext
     ...step,
     repliedBody: encodeSpec({ ...step.state, spec: withoutItems(step.state.spec) }),
   };
+}
+
+export function hasMoreItems({ spec: { collect } }: JobState, { ifItems }: IfItems): boolean {
+  return collect ? collect.count > (ifItems ?? Infinity) : false;
 }
 
 /** The spec for the answer to a sender, whose cost must not grow with the list. */
@@ -96,18 +100,19 @@ function added(job: JobState, { spec, message, context: { nowMs } }: Offering): 
   const { taken, isNextKnown, isFull } = offer(spec, items);
   const reply = { kind: "done", list: { taken: taken.length, isNextKnown } } as const;
   if (taken.length === 0 && !isFull) return unchanged(job, reply);
+  const joined = taken.length > 0 && { lastItemAtMs: nowMs };
   const inserts = receipts.slice(0, taken.filter(({ id }) => id !== undefined).length);
   const addition = additionOf(taken);
   const longer = taken.length === 0 ? spec : withAddition(spec, addition, lines);
   if (isFull) {
     const due = dueWithin(job, { nowMs, atMs: 0 });
-    const step = transitionTo(job, due, { nowMs, reply });
+    const step = transitionTo(job, { ...due, ...joined }, { nowMs, reply });
     return closing({ ...step, carries: { inserts } }, longer);
   }
   const storedChars = job.tail?.storedChars ?? spec.payload.length;
   const isDoubled = longer.payload.length > 2 * storedChars; // (collect.A3)
   const tail = isDoubled ? undefined : { lines: lines + 1, storedChars };
-  const step = transitionTo(job, { tail }, { nowMs, reply });
+  const step = transitionTo(job, { tail, ...joined }, { nowMs, reply });
   const state = { ...step.state, spec: tail ? withAddition(spec, addition, tail.lines) : longer };
   const body = encodeSpec(state);
   const journal = { stream: ITEMS_STREAM, texts: [lineOf(addition)] };

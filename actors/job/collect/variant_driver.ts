@@ -3,8 +3,8 @@
  *
  * Intuition: a list that meets an item with other options closes (additions.ts), so two senders that take turns would
  * get a list for each item. Items that depart from their handler's options in the same way therefore have a latest list of
- * their own. Only the departures count, so that the tries of an item meet in one list even if a deploy comes between them.
- * All variants of a key share its shard and its receipts.
+ * their own. Only the departures count, so that naming the handler's value separates nothing. All variants of a key share
+ * its shard and its receipts.
  * @module
  */
 import { sha256 } from "../../../runtime/builtin_module_driver.ts";

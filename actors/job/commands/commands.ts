@@ -114,7 +114,7 @@ export function supersede(job: JobState, spec: JobSpec, context: CommandContext)
   if (job.keySignals !== undefined) return refused(job, "it has got signals by its key");
   if (isOvertaken(spec, job.spec)) return refused(job, "a later call has replaced it");
   const { nowMs } = context;
-  const { createdAtMs, newsVersion, waits, upfront } = job;
+  const { createdAtMs, newsVersion, waits, upfront, keepsId, hasOldDeadlines } = job;
   // Versions of webhook events go on, so that those of the earlier spec come first.
   const told = newsVersion !== undefined && { newsVersion };
   const waiting = isBlockedBy(job, "unique-key") ? job.waiting : null;
@@ -126,6 +126,8 @@ export function supersede(job: JobState, spec: JobSpec, context: CommandContext)
     ...told,
     ...(waits && { waits }),
     ...(upfront && { upfront }),
+    ...(keepsId && { keepsId }),
+    ...(hasOldDeadlines && { hasOldDeadlines }),
   };
   const step = withTimes(transitionTo(other, {}, { nowMs }), context);
   if (spec.name === job.spec.name) return step;

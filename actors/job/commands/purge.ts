@@ -4,24 +4,28 @@
  * Intuition: the transition leaves an empty row that no search finds, and that counts as long expired, so the next run
  * of expiry deletes it first, with its journals. A crash in between leaves only empty rows.
  *
- * Invariant: job.J17. A purged job only answers that it is missing, and never changes again.
+ * Invariant: job.J17. A purged job only answers that it is missing, and never changes again, except to give up its id (job.TS2).
  * Not here: copies held elsewhere (see services/jobs/purge.ts).
  * @module
  */
 import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
 import { withoutParent } from "../../flow/parents.ts";
 import { newJob } from "../codec.ts";
+import { journalsOf } from "../journals.ts";
 import { withBody } from "./respec.ts";
 import { SPEC_DEFAULTS } from "../spec.ts";
 import { DONE, type JobStep, refused, transitionTo, unchanged } from "../step.ts";
 import type { JobState } from "../state.ts";
-import { indexingOf } from "../stored/indexing.ts";
+import { indexingOf, unlessIdIsKept } from "../stored/indexing.ts";
 import { isUndoing } from "../waits/state.ts";
 import { isPassingOn, KEEPS_SIGNALS, keepsSignals, PASSING_ON } from "../waits/key_signal_state.ts";
 import { isWindingDown } from "../waits/winding_down.ts";
 
-/** `purge`: removes all data of the job, without any notification. */
-export function purge(job: JobState): JobStep {
+/** Only the pages of fan-outs can be more. */
+const DROPPED_AT_ONCE_MAX = 64;
+
+/** `purge`: removes all data of the job, without any notification. Without `nowMs`, the job also gives up its id. */
+export function purge(job: JobState, nowMs = Infinity): JobStep {
   const { state, createdAtMs, finishedAtMs } = job;
   if (finishedAtMs === null) {
     return refused(
@@ -39,14 +43,19 @@ export function purge(job: JobState): JobStep {
   }
   const spec = { ...SPEC_DEFAULTS, name: "purged", runAtMs: createdAtMs };
   const gone: JobState = { ...newJob(spec, createdAtMs), state, finishedAtMs, purged: true };
-  const { uniqueKey } = job.spec;
-  const reply = uniqueKey === undefined ? DONE : { kind: "done", uniqueKey } as const;
-  return withBody({ state: gone, reply, effects: [] });
+  if (unlessIdIsKept(job, nowMs) === nowMs) {
+    return withBody({ state: gone, reply: DONE, effects: [] });
+  }
+  // The row stays for some minutes, so its journals don't go with it at once.
+  const carries = { droppedJournals: journalsOf(job).slice(0, DROPPED_AT_ONCE_MAX) };
+  return withBody({ state: { ...gone, keepsId: true }, reply: DONE, effects: [], carries });
 }
 
-/** The same for a job that could be swept by now. A clock that is behind its end doesn't keep it. */
+/** The same for a job that could be swept by now, if it didn't keep its id. A clock that is behind its end doesn't keep it. */
 export function purgeIfPastRetention(job: JobState, { nowMs }: ReducerContext): JobStep {
-  const { expireAtMs } = indexingOf(job);
+  const { keepsId, ...plain } = job;
+  if (job.purged) return keepsId ? { state: plain, reply: DONE, effects: [] } : unchanged(job);
+  const { expireAtMs } = indexingOf(plain);
   const isPast = expireAtMs !== null && expireAtMs <= Math.max(nowMs, job.finishedAtMs ?? 0);
   return isPast ? purge(job) : refused(job, "its retention is not over");
 }

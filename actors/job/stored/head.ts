@@ -67,6 +67,7 @@ const ENDS: readonly AttemptEnd[] = ["ok", "error", "timeout", "lost", "cancelle
  * S its stream (stream/state.ts) · V version of its last event · K the place of its work [time, starts] ·
  * L is taken, and not read · U its failure is handled ·
  * H its completion by hand (state.ts) ·
+ * Z it keeps its id · W it has old deadlines · I when its latest item came ·
  * D from when its sla.cancelAfter counts · E when the late items of its list expire.
  */
 const KNOWN = new Set("yoswclmbfrhpkveaxngzuidFT_");
@@ -113,6 +114,9 @@ function annotationsOf(job: JobState): Record<string, unknown> {
   if (job.cancelFromMs !== undefined) notes.D = job.cancelFromMs;
   if (job.lateItemsExpireAtMs !== undefined) notes.E = job.lateItemsExpireAtMs;
   if (job.putOff !== undefined) notes.M = job.putOff.fromMs - birthMs;
+  if (job.keepsId) notes.Z = 1;
+  if (job.hasOldDeadlines) notes.W = 1;
+  if (job.lastItemAtMs !== undefined) notes.I = job.lastItemAtMs - birthMs;
   if (job.followers !== undefined) notes.F = job.followers;
   if (job.checkpointNote !== undefined) notes.k = job.checkpointNote;
   if (suspicion) notes.l = suspicion.level;
@@ -224,6 +228,11 @@ export function decodeHead(
   if (annotations.raw("P") !== undefined) job.afterParentsMs = annotations.number("P", 0);
   if (annotations.raw("D") !== undefined) job.cancelFromMs = annotations.number("D", 0);
   if (annotations.raw("E") !== undefined) job.lateItemsExpireAtMs = annotations.number("E", 0);
+  if (annotations.raw("Z") !== undefined) job.keepsId = true;
+  if (annotations.raw("W") !== undefined) job.hasOldDeadlines = true;
+  if (annotations.raw("I") !== undefined) {
+    job.lastItemAtMs = createdAtMs + annotations.number("I", 0);
+  }
   if (annotations.raw("M") !== undefined) {
     job.putOff = { fromMs: createdAtMs + annotations.number("M", 0), toMs: job.runAtMs };
   }

@@ -11,9 +11,11 @@ import {
   laneWithoutKey,
   LARGE_LABEL,
   LARGE_MARK,
+  type Snapshot,
   subLane,
   subLaneName,
 } from "../../../runtime/snapshot.ts";
+import { RECEIPT_KEPT_MIN_MS } from "../collect/receipt_kind.ts";
 import { hasList, isOpen } from "../collect/list.ts";
 import { isCancelledByDeadline } from "../deadlines/cancel_time.ts";
 import {
@@ -176,6 +178,8 @@ export function queueNameOfLane(lane: string): string | null {
 
 /** The expiry time of purged jobs, ms: before all others, whatever the clock. */
 export const PURGED_EXPIRE_AT_MS = 0;
+/** As long as a tombstone, but no round number, which the retention of any job could give, ms. */
+const ID_KEPT_MS = RECEIPT_KEPT_MIN_MS - 1;
 const PURGED: Indexing = {
   wakeAtMs: null,
   lane: JOB_LANES,
@@ -185,9 +189,25 @@ const PURGED: Indexing = {
   tally: "purged",
 };
 
+export function isPurged({ index }: Pick<Snapshot, "index">): boolean {
+  return index.tally === PURGED.tally;
+}
+
+/** Tells whether the job may be stored only to keep its id (job.TS2). */
+export function mayKeepId(
+  { createdAtMs, index }: Pick<Snapshot, "createdAtMs" | "index">,
+): boolean {
+  return index.expireAtMs === createdAtMs + ID_KEPT_MS;
+}
+
+/** `atMs`, or the later time until which the job keeps its id. */
+export function unlessIdIsKept({ keepsId, createdAtMs }: JobState, atMs: number): number {
+  return keepsId ? Math.max(atMs, createdAtMs + ID_KEPT_MS) : atMs;
+}
+
 /** The index entry of `job`. */
 export function indexingOf(job: JobState): Indexing {
-  if (job.purged) return PURGED;
+  if (job.purged) return { ...PURGED, expireAtMs: unlessIdIsKept(job, PURGED_EXPIRE_AT_MS) };
   const { spec } = job;
   const { lane, labels, tally } = commonTextsOf(job);
   const more = furtherLabelsOf(job, LABELS_MAX - labels.length);
@@ -392,7 +412,7 @@ function expireAtMs(job: JobState): number | null {
   const { state, finishedAtMs, spec } = job;
   if (finishedAtMs === null || isWindingDown(job) || owesSignals(job)) return null;
   const { completedMs, failedMs } = spec.retention;
-  return finishedAtMs + (state === "completed" ? completedMs : failedMs);
+  return unlessIdIsKept(job, finishedAtMs + (state === "completed" ? completedMs : failedMs));
 }
 
 /** The failure group that a failed job is stored in; undefined: none. */

@@ -47,6 +47,13 @@ export interface Verdict {
   readonly handled: boolean;
 }
 
+export interface PurgedJob {
+  readonly id: ActorId;
+  /** Only if the id isn't named after it. */
+  readonly uniqueKey?: string | undefined;
+  readonly hasDeadlines: boolean;
+}
+
 /** The content of an entry. */
 export interface ChildNews {
   readonly ended?: {
@@ -81,6 +88,8 @@ export interface ChildNews {
   readonly passOn?: ActorId | undefined;
   /** A job that may have been stored after its unique key dropped its reservation (unique.Q12). */
   readonly late?: ActorId | undefined;
+  /** A purged job that may leave records behind (../leftovers.ts). */
+  readonly purged?: PurgedJob | undefined;
   /** The fan-outs of a parent's earlier run. Their journals can be too many to delete in one commit. */
   readonly drop?: { readonly parent: ActorId } & Pick<JobWaits, "itemPages"> | undefined;
 }

@@ -34,6 +34,7 @@ import {
   expiryOf,
   hasLargeChild,
   keysAfterDeletionOf,
+  type PurgedJob,
   skippedEndOf,
 } from "./outbox.ts";
 import { isRetrying, pacesOf } from "./pace.ts";
@@ -62,6 +63,7 @@ type Item =
   | { readonly kind: "item"; readonly child: ActorId }
   | { readonly kind: "pass-on" | "late" }
   | { readonly kind: "judged"; readonly parent: ActorId; readonly handled: boolean }
+  | { readonly kind: "purged"; readonly job: PurgedJob }
   | { readonly kind: "retry" } & ChildRetry
   | { readonly kind: "drop"; readonly streams: readonly string[] };
 
@@ -81,6 +83,8 @@ export interface ChildNewsOptions {
   readonly passOnSignals: (id: ActorId) => Promise<void>;
   /** Releases or deletes a job that has lost the reservation of its unique key. Rejects likewise. */
   readonly settleLateJob: (id: ActorId) => Promise<void>;
+  /** Lets the deadlines and the key of a purged job end. Rejects likewise. */
+  readonly endLeftovers: (job: PurgedJob) => Promise<void>;
   /** Tells a unique key that its job has wound down. The key also asks by itself, so this may be lost. */
   readonly tellKey: (key: ActorId, jobId: ActorId) => void;
   readonly nowMs: () => number;
@@ -109,6 +113,7 @@ export class ChildNewsDriver {
       else if (item.kind === "judged") await this.#judge(id, item);
       else if (item.kind === "pass-on") await this.#options.passOnSignals(id);
       else if (item.kind === "late") await this.#options.settleLateJob(id);
+      else if (item.kind === "purged") await this.#options.endLeftovers(item.job);
       else if (item.kind === "over") this.#options.tellKey(item.key, id);
       else if (item.kind === "recheck") await this.#recheck(id);
       else if (item.kind === "remind") await this.#remind(id);
@@ -429,7 +434,7 @@ function itemsOf(
 ): readonly OutboxItem<Item>[] {
   if (news.remind) return [{ to: news.remind, item: { kind: "remind" } }];
   const { ended, fill, cancel = [], revoke, stopLine, retry, drop, check = [], passOn } = news;
-  const { item, over, recheck, late, readsLarge } = news;
+  const { item, over, recheck, late, purged, readsLarge } = news;
   const size = readsLarge && { isLarge: true };
   const items: OutboxItem<Item>[] = cancel.map((to) => ({ to, item: { kind: "cancel" }, ...size }));
   if (retry) {
@@ -460,6 +465,7 @@ function itemsOf(
   if (recheck) items.push({ to: recheck, item: { kind: "recheck" } });
   if (passOn) items.push({ to: passOn, item: { kind: "pass-on" } });
   if (late) items.push({ to: late, item: { kind: "late" } });
+  if (purged) items.push({ to: purged.id, item: { kind: "purged", job: purged } });
   if (drop) {
     items.push({ to: drop.parent, item: { kind: "drop", streams: fanOutJournalsOf(drop) } });
   }

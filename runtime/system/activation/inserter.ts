@@ -57,6 +57,7 @@ interface Pending {
   /** Its place in its batch. */
   readonly at: number;
   readonly needsRoom: false | undefined;
+  readonly staysWithNext: true | undefined;
   readonly done: OnCreated;
   /** Its provisional entry among the wake-ups. */
   proposed: DueEntry | undefined;
@@ -76,7 +77,7 @@ export class Inserter {
   insert(drafts: readonly NewActor[], done: OnCreated): void {
     const { shards, unreadable } = this.options;
     drafts.forEach((actor, at) => {
-      const { id, kind, createdAtMs, head, body, index, receipt, needsRoom } = actor;
+      const { id, kind, createdAtMs, head, body, index, receipt, needsRoom, staysWithNext } = actor;
       const shard = shardOf(id, shards);
       try {
         unreadable.assertInsertable(actor, shard);
@@ -88,6 +89,7 @@ export class Inserter {
         snapshot,
         receipt,
         needsRoom,
+        staysWithNext,
         at,
         done,
         proposed: undefined,
@@ -215,6 +217,7 @@ function writeOf(pending: Pending): Insert {
   const transition = transitionIn(pending);
   if (pending.receipt !== undefined) write.receipt = pending.receipt;
   if (pending.needsRoom === false) write.needsRoom = false;
+  if (pending.staysWithNext) write.staysWithNext = true;
   if (transition !== undefined) write.transition = transition;
   return write;
 }

@@ -6,6 +6,7 @@
  * @module
  */
 import { decodeJob, queueOfTally } from "../../../actors/job/codec.ts";
+import type { IfItems } from "../../../actors/job/messages.ts";
 import type { JobState } from "../../../actors/job/state.ts";
 import { covers } from "../../../actors/queue/namespaces.ts";
 import type { Clock } from "../../../runtime/clock.ts";
@@ -42,7 +43,7 @@ import {
 } from "./choice.ts";
 import { DryRun, type Preview } from "./dry_run.ts";
 import { groupsOf } from "./groups.ts";
-import { refusalOfMixedList } from "./mixed_lists.ts";
+import { ifItemsOf, refusalOfMixedList } from "./mixed_lists.ts";
 import { type RefusalGroup, Refusals, unknownAfter } from "./refusals.ts";
 
 /** Pages of one call: each may be five time slices of the store (~100 ms) without a match. */
@@ -83,7 +84,7 @@ export interface BulkResult extends SideEffects, Readonly<Partial<Record<Needles
   readonly first: readonly string[];
 }
 
-export interface ChosenJob extends Pick<Snapshot, "id" | "version"> {
+export interface ChosenJob extends Pick<Snapshot, "id" | "version">, IfItems {
   readonly resumption: Resumption | undefined;
   readonly order: FlowOrder | undefined;
   /** It is retried after the jobs of lower waves, which its parents are among. */
@@ -178,7 +179,6 @@ class BulkCall {
   ) {
     const removes = request.command === "cancel" || request.command === "purge";
     this.#removal = removes ? new Removal(deps, request, passes) : undefined;
-    // `asOf` is the millisecond after that one.
     this.#sinceMs = beganMsOf(request, deps.clock.wallMs());
     this.#refusals = new Refusals(request.fromStep !== undefined);
     this.#retryWarnings = new RetryWarnings(deps.system, request);
@@ -231,7 +231,8 @@ class BulkCall {
     const outlooks = new Map<ActorId, Outlook | undefined>();
     const outcomes = new Map<ActorId, Unmet | undefined>();
     const warnings = new Map<ActorId, readonly string[]>();
-    const versions = new Map<ActorId, number>();
+    /** Of the jobs to act on, as they were read. */
+    const conditions = new Map<ActorId, Pick<ChosenJob, "version" | "ifItems">>();
     const orders = new Map<ActorId, FlowOrder | undefined>();
     /** The sizes of the jobs to act on. */
     const sizes = new Map<ActorId, number>();
@@ -240,7 +241,6 @@ class BulkCall {
     for await (const snapshot of page) {
       if (!this.#isVisible(snapshot)) continue;
       const { id } = snapshot;
-      versions.set(id, snapshot.version);
       const job = ifReadable(() => decodeJob(snapshot));
       const outlook = job && flows?.of(id, job);
       outlooks.set(id, outlook);
@@ -258,6 +258,7 @@ class BulkCall {
         warnings.set(id, await this.#retryWarnings.of(id, job!, { followsParent }));
       }
       if (this.#dryRun) continue;
+      conditions.set(id, { version: snapshot.version, ...ifItemsOf(job!, this.request) });
       sizes.set(id, snapshot.head.length + snapshot.body.length);
     }
     const waves = lineage.depthsOf([...sizes.keys()]);
@@ -265,7 +266,7 @@ class BulkCall {
     for (const ids of groupsOf(inOrder, (id) => sizes.get(id)!)) {
       const jobs = ids.map((id) => ({
         id,
-        version: versions.get(id)!,
+        ...conditions.get(id)!,
         resumption: outlooks.get(id)?.resumption,
         order: orders.get(id),
         wave: waves.get(id)!,

@@ -23,14 +23,16 @@ import { refusalOfMixedList } from "./mixed_lists.ts";
 
 /**
  * Tells whether the job was submitted, or has ended, since the request's moment. For `run` and for queued jobs,
- * an attempt's end counts. For a rerun no end does: a job that has completed meanwhile needs it all the more.
+ * an attempt's end counts. For a rerun no end does: a job that has completed meanwhile needs it all the more. A list
+ * is spared for its latest item, unless the request has its id.
  */
 export function isSpared(
   job: JobState,
-  { command, filter, fromStep, asOfMs = Infinity }:
+  { command, filter, fromStep, ids, asOfMs = Infinity }:
     & Pick<BulkRequest, "filter" | "fromStep" | "asOfMs">
-    & Partial<Pick<BulkRequest, "command">>,
+    & Partial<Pick<BulkRequest, "command" | "ids">>,
 ): boolean {
+  if (ids === undefined && (job.lastItemAtMs ?? 0) >= asOfMs) return true;
   const isHeldAgain = isExhausted(job) && !fromStep;
   if (command === "run" || filter.queued || isHeldAgain) return lastActiveMs(job) >= asOfMs;
   return Math.max(job.createdAtMs, fromStep ? 0 : job.finishedAtMs ?? 0) >= asOfMs;

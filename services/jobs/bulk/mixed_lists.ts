@@ -1,11 +1,13 @@
 /**
  * MixedLists: the lists that a search in payloads finds by only some of their items.
  *
- * Invariant: services.BK2. A command by a search leaves a list alone that it finds with an item that doesn't match,
- * unless the request has the list's id.
+ * Invariants: services.BK2. A command by a search leaves a list alone that it finds with an item that doesn't match,
+ * unless the request has the list's id. services.BK3. Nor does such a command, or one with `asOf`, hit an item that has
+ * joined the list since that was read.
  * @module
  */
-import { hasList } from "../../../actors/job/collect/list.ts";
+import { hasList, isOpen } from "../../../actors/job/collect/list.ts";
+import type { IfItems } from "../../../actors/job/messages.ts";
 import type { JobState } from "../../../actors/job/state.ts";
 import { parseExact } from "../../../runtime/json/numbers.ts";
 import { textTest } from "../find/text.ts";
@@ -34,4 +36,11 @@ export function refusalOfMixedList(
       (conditions === undefined || meetsAll(payload, conditions));
   });
   return allMatch ? undefined : { kind: "refused", state, why: HITS_OTHERS };
+}
+
+/** The condition of the request's command on the job, as that was read (services.BK3). */
+export function ifItemsOf({ spec }: JobState, { ids, filter, asOfMs }: BulkRequest): IfItems {
+  const dependsOnItems = ids === undefined &&
+    (filter.search ?? filter.where ?? asOfMs) !== undefined;
+  return dependsOnItems && isOpen(spec) ? { ifItems: spec.collect.count } : {};
 }

@@ -16,6 +16,7 @@ import type { ActorId } from "../../../runtime/ids.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { isDoneByParent } from "../bulk/choice.ts";
 import { groupsOf } from "../bulk/groups.ts";
+import { ifItemsOf } from "../bulk/mixed_lists.ts";
 import { unknownAfter } from "../bulk/refusals.ts";
 import { mapConcurrently } from "../concurrently.ts";
 import { purgeJobs } from "../purge.ts";
@@ -78,6 +79,7 @@ export class Execution {
     const outcome = await this.system.ref<JobMessage, JobReply>(JOB_KIND, id).ask({
       kind: "cancel",
       ...(filter.queued && action === "remove" && { ifQueuedBeforeMs: asOfMs }),
+      ...(action === "remove" && ifItemsOf(job, this.request)),
       ...(by !== undefined && { by }),
       ...(onBehalfOf && { onBehalfOf }),
     });

@@ -109,13 +109,17 @@ export class Removal {
    * can't count the dependents that it cancels as refused, which would say that they are unchanged.
    */
   passesOver(id: ActorId, job: JobState): boolean {
-    const { command, filter, ids, asOfMs = Infinity } = this.request;
+    const { command, filter, ids } = this.request;
     if (!this.passes.isFirst) return isEnding(job);
     if (command !== "purge" || filter.queued || !job.upfront) return false;
     if (ids?.length === 1 && ids[0] === id) return false;
-    // `asOf` is the millisecond after the one in which the purge began.
     return needsParents(job) || this.#log.cancels.has(id) ||
-      job.state === "cancelled" && job.cancelledBy === BY_PURGE && job.finishedAtMs! >= asOfMs - 1;
+      job.cancelledBy === BY_PURGE && this.#isCancelledSinceStart(job);
+  }
+
+  /** Earlier batches of the request leave no other trace of the jobs that they have cancelled. */
+  #isCancelledSinceStart({ state, finishedAtMs }: JobState): boolean {
+    return state === "cancelled" && finishedAtMs! >= this.#beganMs;
   }
 
   /** Why {@link apply} would refuse this job. Rejects with `Fault`. */
@@ -292,7 +296,7 @@ export class Removal {
       const { job } = known;
       if (job.finishedAtMs === null) {
         if (!await plan.removes(known)) return [...heirs, known];
-      } else if (job.finishedAtMs < this.#beganMs && isUndoing(job)) heirs.push(known);
+      } else if (isUndoing(job) && !this.#isCancelledSinceStart(job)) heirs.push(known);
     }
     return heirs;
   }

@@ -7,7 +7,7 @@
  * Invariants: collect.C1. An item is answered only when it is durable. collect.C2. It is in one list, however often it is
  * repeated, and through whichever nodes: receipts are read after it is known which lists have closed, and the open one
  * knows its own items. collect.C3. The items of a line keep the order of their calls. When one fails, those behind it fail too, so
- * that they can be repeated in their order.
+ * that they can be repeated in their order. collect.C5. All tries of an item go to the lists of one line (item_lines.ts).
  * Not here: the list itself (actors/job/collect/), and its place in an ordered key (list_order.ts).
  * @module
  */
@@ -54,6 +54,7 @@ import type { JobRecord } from "../requests.ts";
 import { createWithinQuota, reserveChange } from "../reserve_quota.ts";
 import type { JobNaming, SubmitOutcome } from "../service.ts";
 import { isSameRequest } from "./fingerprint.ts";
+import { agreeOnLine } from "./item_lines.ts";
 import { KeyLines, type Rounds, type Waiting } from "./key_lines.ts";
 import { giveUpReservation, joiningOf, keepsOrder } from "./list_order.ts";
 import type { SubmissionDeps } from "./needs.ts";
@@ -67,7 +68,9 @@ const ROUND_ITEMS_MAX = SUBMITTED_ACTORS_MAX;
 interface Request extends Item, Waiting {
   readonly spec: OpenSpec;
   readonly naming: JobNaming;
-  readonly line: ListLine;
+  line: ListLine;
+  /** No other try of it can take another line. */
+  isLineSure: boolean;
   /** The id of its receipt, if it has an `id`. */
   readonly receipt: ActorId | undefined;
   /** It has no receipt, but a purge may have deleted that. */
@@ -89,10 +92,12 @@ export class Collector {
     const answer = Promise.withResolvers<SubmitOutcome>();
     const id = idOf(naming);
     const receipt = id === undefined ? undefined : receiptId(hash, id);
+    const { variant } = spec.collect;
     // In an ordered key no item may pass another, so one with other options closes the list.
-    const line = { hash, variant: keepsOrder(deps, spec) ? undefined : spec.collect.variant };
+    const line = { hash, variant: keepsOrder(deps, spec) ? undefined : variant || undefined };
     return this.#lines.submit(nameOfLine(line), {
       line,
+      isLineSure: id === undefined || variant === undefined && naming.kind !== "idempotent",
       deps,
       spec,
       naming,
@@ -180,8 +185,10 @@ class ListsOfKey implements Rounds {
     const { deps } = this.waiting[0]!;
     this.sent = 1;
     const latest = this.#latest ??= await this.#readKey(deps);
-    const items = await this.#withoutRepetitions(deps, this.#nextItems()); // (collect.C2)
-    if (items.length === 0) return;
+    const fresh = await this.#withoutRepetitions(deps, this.#nextItems()); // (collect.C2)
+    if (fresh.length === 0) return;
+    const items = await this.#ofThisLine(fresh);
+    if (items.length === 0) return await this.#passOnFirst();
     await markLateItems(deps, items);
     this.sent = items.length;
     const isBusy = latest.mayBeOpen
@@ -192,6 +199,25 @@ class ListsOfKey implements Rounds {
       throw new Fault("job.submit", "overloaded", { message: "the list can't take items now" });
     }
     if (isBusy) await delay(BUSY_PAUSE_MS, { clock: deps.clock });
+  }
+
+  /** The first items, as far as no other try has taken them to another line (collect.C5). */
+  async #ofThisLine(items: Request[]): Promise<Request[]> {
+    const unsure = items.filter(({ isLineSure }) => !isLineSure);
+    await Promise.all(unsure.map(async (item) => {
+      item.line = await agreeOnLine(item.deps, item.id!, item.line);
+      item.isLineSure = true;
+    }));
+    const end = items.findIndex(({ line }) => line.variant !== this.line.variant);
+    return end < 0 ? items : items.slice(0, end);
+  }
+
+  /** Those behind it wait (collect.C3). */
+  async #passOnFirst(): Promise<void> {
+    const alone = this.waiting.slice(0, 1);
+    const other = new ListsOfKey(alone[0]!.line, alone);
+    while (alone.length > 0) await other.round();
+    this.waiting.shift();
   }
 
   async #readKey({ system }: SubmissionDeps): Promise<Latest> {

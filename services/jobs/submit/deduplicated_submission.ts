@@ -38,6 +38,7 @@ import {
   type DedupSubmission,
   idOfToken,
   lostMarkOf,
+  mayHaveMergedBefore,
   mayMerge,
   MERGED,
   outcomeOfOtherTry,
@@ -163,6 +164,7 @@ async function trySubmit(
   // Any other outcome is inferred from the key's holder, and so may be that of a refused try.
   if (known?.kind === "replayed") return known;
   if (job !== null && job.spec.name !== spec.name && !gate.shared && leavesOneJob(verdict)) {
+    if (mayHaveMergedBefore(gated, found)) return { kind: "untraceable", id: hash, hasKey: true };
     const why = `a job of ${job.spec.name} has this key, so only one of it and ${spec.name} ` +
       `would run. Put the handler's name into the key, or add ${gate.mode}.shared: true`;
     return { kind: "key-held", id: found.job!.id, why, unshared: gate.mode }; // (submit.U9)

@@ -10,7 +10,6 @@ import type { JobMessage, JobReply, OnBehalfOf } from "../../../actors/job/messa
 import type { JobState } from "../../../actors/job/state.ts";
 import { delay } from "../../../runtime/async.ts";
 import type { ActorId } from "../../../runtime/ids.ts";
-import { endLeftovers } from "../leftovers.ts";
 import type { SubmissionDeps } from "./needs.ts";
 import { BUSY_MS_MAX, BUSY_PAUSE_MS } from "./shared_key.ts";
 
@@ -25,7 +24,6 @@ export async function deleteDisplaced(
     const outcome = await ref.ask({ kind: "cancel", ifQueuedBeforeMs, onBehalfOf });
     if (outcome.kind === "replied" && outcome.reply.kind === "done") {
       await ref.ask({ kind: "purge", onBehalfOf });
-      await endLeftovers(system, [{ id }]);
     }
     if (outcome.kind !== "busy") return;
     await delay(BUSY_PAUSE_MS, { clock });

@@ -80,7 +80,7 @@ export async function outcomeOfOtherTry(
 ): Promise<SubmitOutcome | undefined> {
   const { system, clock, queues } = deps;
   const { firstTryMs, mayBeDeleted } = tried;
-  const { holder, job, isFirstHolder, isMarked } = found;
+  const { holder, job, isMarked } = found;
   if (firstTryMs === undefined && !isMarked && (job === null || !mayMerge(gate))) return undefined;
   const view = { nowMs: clock.wallMs(), queues };
   const id = own?.id ?? idOfToken(hash, tried);
@@ -109,15 +109,32 @@ export async function outcomeOfOtherTry(
   if (mayBeForgotten && (mayMerge(gate) || mayBeDeleted)) return unknown;
   if (earlier === "forgotten" && admits) return unknown;
   if (holder === null) return undefined;
-  const admittedMs = job?.createdAtMs ?? holder.keptToMs;
-  // A retried job, and one that was to be followed, are older than the key's last change.
-  const isOlder = holder.retriedVersion !== undefined || holder.jobId !== found.read.instead;
-  const hasNewHolder = !(ahead < 0) && (admittedMs >= firstTryMs || isOlder) && !isFirstHolder;
+  const hasNewHolder = !(ahead < 0) && mayBeNewHolder(found, firstTryMs);
   const hasOwnId = own !== undefined || !isNamedAfterKey(holder.jobId, hash);
   const isUnknown = mayMerge(gate)
     ? hasNewHolder || hasOwnId || job === null
     : hasNewHolder && mayBeDeleted && own === undefined && admits;
   return isUnknown ? unknown : undefined;
+}
+
+/** Tells whether an earlier try may have given its payload to a job that had the key before the present one. */
+export function mayHaveMergedBefore(
+  { gate, tried }: DedupSubmission,
+  found: SharedKeyState,
+): boolean {
+  return tried?.firstTryMs !== undefined && mayMerge(gate) &&
+    mayBeNewHolder(found, tried.firstTryMs);
+}
+
+/** Tells whether the key may have had another holder at `sinceMs` or later. */
+function mayBeNewHolder(
+  { holder, job, read, isFirstHolder }: SharedKeyState,
+  sinceMs: number,
+): boolean {
+  if (holder === null || isFirstHolder) return false;
+  // A retried job, and one that was to be followed, are older than the key's last change.
+  const isOlder = holder.retriedVersion !== undefined || holder.jobId !== read.instead;
+  return isOlder || (job?.createdAtMs ?? holder.keptToMs) >= sinceMs;
 }
 
 /** How much later in their batch the one token is than the other; NaN: they are not of one batch. */

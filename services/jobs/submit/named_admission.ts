@@ -2,7 +2,8 @@
  * NamedAdmission: gives a unique key to a job with an id of its own, in three commits (unique.Q8).
  *
  * Intuition: if this node dies after the first, the reservation runs out. If it dies after the second, the key finds the
- * job and releases it. A job that is stored too late for that is left to actors/unique/late_job_driver.ts.
+ * job and releases it. A job that is stored too late for that is left to its outbox entry
+ * (actors/unique/late_job_driver.ts).
  * @module
  */
 import { isBlockedBy } from "../../../actors/job/blockers.ts";
@@ -10,6 +11,8 @@ import { decodeJob, JOB_KIND } from "../../../actors/job/codec.ts";
 import type { JobMessage, JobReply } from "../../../actors/job/messages.ts";
 import { ownJob } from "../../../actors/job/ownership.ts";
 import type { JobSpec } from "../../../actors/job/spec.ts";
+import { draftOfChildNews } from "../../../actors/job/waits/outbox.ts";
+import type { OutboxMessage } from "../../../actors/outbox/outbox.ts";
 import {
   UNIQUE_KEY_KIND,
   uniqueKeyId,
@@ -19,19 +22,25 @@ import {
 import type { KeyHolder } from "../../../actors/unique/dedup_rule.ts";
 import { Fault } from "../../../runtime/fault.ts";
 import type { ActorId } from "../../../runtime/ids.ts";
+import type { NewActor } from "../../../runtime/system/actor_system.ts";
 import { recordOfState } from "../record.ts";
 import type { SubmitOutcome } from "../service.ts";
 import { freeId } from "./free_id.ts";
 import type { SubmissionDeps } from "./needs.ts";
 import { askForKey, type SharedKeyState } from "./shared_key.ts";
 
+/** By then the key has found the job or dropped its reservation, ms. */
+const LATE_AFTER_MS = 10_000;
+
 /** The id that a submission with a unique key asks for. */
 export interface OwnId {
   readonly id: ActorId;
   /** A repetition, which must find the job that it has made itself (submit.U2). */
   readonly mayBeDeleted: boolean;
-  /** Stores the job as one that waits for its key. */
-  readonly insert: (spec: JobSpec) => Promise<SubmitOutcome>;
+  /** As in `Naming`. */
+  readonly triedAtMs?: number | undefined;
+  /** Stores the job as one that waits for its key, in one batch with `entry`. */
+  readonly insert: (spec: JobSpec, entry: NewActor) => Promise<SubmitOutcome>;
   /** The outcome if another job has the id. */
   readonly taken: () => Promise<SubmitOutcome>;
 }
@@ -44,7 +53,7 @@ export async function admitNamed(
 ): Promise<SubmitOutcome | "outrun" | "busy"> {
   const { system, clock, ids, queues } = deps;
   const { id } = own;
-  const isFree = !own.mayBeDeleted && await freeId(deps, id);
+  const isFree = !own.mayBeDeleted && await freeId(deps, id, own.triedAtMs);
   if (!isFree && !await isStranded(deps, id, spec)) return await own.taken();
   // The job that it was to follow has ended since the key was read, and left it its id.
   if (isFree && holder.after === id) return "outrun";
@@ -59,12 +68,14 @@ export async function admitNamed(
   if (reserved.kind !== "replied") return reserved.kind === "missing" ? "outrun" : "busy";
   if (reserved.reply.kind !== "admitted") return "outrun";
   if (!isFree) await keepStranded(deps, id);
-  const outcome = isFree ? await own.insert(spec) : await own.taken();
+  const entry = draftOfChildNews({ from: id, nowMs: nowMs + LATE_AFTER_MS }, { late: id });
+  const outcome = isFree ? await own.insert(spec, entry) : await own.taken();
   if (isFree && outcome.kind !== "accepted") return outcome;
   const stored = await key.ask({ kind: "stored", claim });
   if (stored.kind !== "replied" && stored.kind !== "missing") throw noAnswer(stored.kind);
   const isLate = stored.kind === "missing" || stored.reply.kind !== "admitted";
   if (isLate && await withdraw(deps, id)) return "outrun";
+  if (isFree) system.ref<OutboxMessage, never>(entry.kind, entry.id).tell({ kind: "told" });
   if (outcome.kind !== "accepted" || holder.after !== undefined) return outcome;
   const released = { ...outcome.record.job, waiting: null };
   const place = { id, version: outcome.record.version, shard: system.shardOf(id) };

@@ -9,6 +9,7 @@ import type { Clock } from "../../../runtime/clock.ts";
 import type { ActorId } from "../../../runtime/ids.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import type { WritableJobFeed } from "../../events/buffered_feed.ts";
+import type { VersionGate } from "../../versions/version_gate.ts";
 import type { QueueSettingsCache } from "../queue_settings_cache.ts";
 import type { Receipts } from "./receipts.ts";
 
@@ -38,6 +39,8 @@ export interface SubmissionDeps {
   readonly quotas?: QuotaAccount | undefined;
   /** Absent: receipts stay for their full time. */
   readonly receipts?: Pick<Receipts, "mayBePurged" | "purged"> | undefined;
+  /** Absent: no repetitions come this way. */
+  readonly versions?: Pick<VersionGate, "allows"> | undefined;
   /** The submissions were accepted earlier, and waited in relays. A full store still takes them. */
   readonly areAccepted?: true;
   /** The place in its ordered key that a relay has reserved for this one submission. */

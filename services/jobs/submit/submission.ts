@@ -11,7 +11,7 @@
  */
 import { sha256 } from "../../../runtime/builtin_module_driver.ts";
 import { draftOfDeadline } from "../../../actors/deadline/behaviour.ts";
-import { draftOfState, newJob } from "../../../actors/job/codec.ts";
+import { draftOfState, isPurged, mayKeepId, newJob } from "../../../actors/job/codec.ts";
 import { isClientsId } from "../../../actors/job/collect/receipts_driver.ts";
 import { isOwn, ownJob } from "../../../actors/job/ownership.ts";
 import type { JobSpec } from "../../../actors/job/spec.ts";
@@ -48,8 +48,8 @@ const NAMING_TRIES_MAX = 3;
 /** A submission without a shared key. */
 interface Named extends Submission {
   readonly naming: Exclude<JobNaming, { readonly kind: "gated" }>;
-  /** It starts only when its unique key has released it. */
-  readonly waitsForKey?: true;
+  /** It starts only when its unique key has released it, and this outbox entry looks after it if the key doesn't. */
+  readonly lateEntry?: NewActor;
 }
 
 /** A job that is ready for the store. */
@@ -91,9 +91,14 @@ export class UnorderedSubmissions {
   }
 
   #admit(submission: Submission): Insert | Promise<SubmitOutcome> {
+    return submission.naming.triedAtMs === undefined
+      ? this.#admitTry(submission)
+      : this.#admitRepetition(submission);
+  }
+
+  #admitTry(submission: Submission): Insert | Promise<SubmitOutcome> {
     const { deps } = this;
     const { spec, naming } = submission;
-    if (naming.triedAtMs !== undefined) return this.#admitRepetition(submission);
     // Only its key tells whether a deduplicated submission adds a job, so it asks for room itself.
     if (naming.kind === "gated") return this.#submitGated(spec, naming);
     const named = submission as Named;
@@ -104,22 +109,23 @@ export class UnorderedSubmissions {
       create: () => this.#insertAlone(this.#prepare(named, 1)),
       exists: async () => {
         const id = namedId(naming);
-        return id !== undefined && isActorId(id) && await deps.system.read(id) !== undefined;
+        const found = id !== undefined && isActorId(id) ? await deps.system.read(id) : undefined;
+        return found !== undefined && !isPurged(found);
       },
     });
   }
 
   /** It creates its job only if no earlier try can have done so (submit.U2). */
   async #admitRepetition(submission: Submission): Promise<SubmitOutcome> {
-    const { triedAtMs, ...naming } = submission.naming;
+    const { naming } = submission;
     const id = naming.kind === "gated" ? naming.id : namedId(naming);
     const earlier = id !== undefined && isActorId(id)
-      ? await findEarlierJob(this.deps, id, triedAtMs!)
+      ? await findEarlierJob(this.deps, id, naming.triedAtMs!)
       : "none";
     // Any other id may have been purged in order to be submitted again, by a request that never arrived.
     if (earlier === "gone" && isClientsId(id!)) return { kind: "taken", id: id! };
     const known = earlier === "none" ? naming : { ...naming, mayBeDeleted: true } as const;
-    const outcome = await this.#insertAlone(this.#admit({ ...submission, naming: known }));
+    const outcome = await this.#insertAlone(this.#admitTry({ ...submission, naming: known }));
     // The job may have been deleted since it was read.
     const wasSeen = outcome.kind === "untraceable" && earlier === "stored" && isClientsId(id!);
     return wasSeen ? { kind: "taken", id: id! } : outcome;
@@ -127,7 +133,7 @@ export class UnorderedSubmissions {
 
   #submitGated(
     spec: JobSpec,
-    { gate, id, mayBeDeleted, tried }: Extract<JobNaming, { readonly kind: "gated" }>,
+    { gate, id, mayBeDeleted, tried, triedAtMs }: Extract<JobNaming, { readonly kind: "gated" }>,
   ): Promise<SubmitOutcome> {
     const { deps } = this;
     if (hasSignal(gate)) {
@@ -137,11 +143,17 @@ export class UnorderedSubmissions {
     if (id === undefined) return submitDeduplicated(deps, spec, gate, { keys, tried });
     const refusal = refusalOfId(id, spec);
     if (refusal !== null) return Promise.resolve(refusal);
-    const naming = { kind: "own", id, ...(mayBeDeleted && { mayBeDeleted }) } as const;
+    const naming = {
+      kind: "own",
+      id,
+      ...(mayBeDeleted && { mayBeDeleted }),
+      ...(triedAtMs !== undefined && { triedAtMs }),
+    } as const;
     const own: OwnId = {
       id: actorId(id),
       mayBeDeleted: mayBeDeleted === true,
-      insert: (spec) => this.#insertAlone(this.#prepare({ spec, naming, waitsForKey: true }, 1)),
+      triedAtMs,
+      insert: (spec, lateEntry) => this.#insertAlone(this.#prepare({ spec, naming, lateEntry }, 1)),
       taken: () => takenOutcome(deps, actorId(id), { spec, naming }),
     };
     return submitDeduplicated(deps, spec, gate, { own, keys, tried });
@@ -157,8 +169,10 @@ export class UnorderedSubmissions {
     const id = namedId(naming) as ActorId | undefined ?? ids.next(nowMs);
     const named = naming.kind === "own" ? withOwnId(id, spec) : spec;
     const incarnation = naming.kind === "own" && !naming.isOfMessage && newIncarnation();
-    const made = newJob(incarnation ? { ...named, incarnation } : named, nowMs);
-    const job: JobState = submission.waitsForKey
+    const fresh = newJob(incarnation ? { ...named, incarnation } : named, nowMs);
+    const keepsId = naming.triedAtMs !== undefined && this.deps.versions?.allows("keptIds");
+    const made: JobState = keepsId ? { ...fresh, keepsId } : fresh; // (job.TS2)
+    const job: JobState = submission.lateEntry
       ? { ...made, waiting: "key" }
       : routed(made, isForWorkers);
     const turn = this.holding && !isTooEarlyForPlace(job, nowMs) &&
@@ -194,15 +208,22 @@ export class UnorderedSubmissions {
 
   #insertAlone(prepared: Insert | Promise<SubmitOutcome>): Promise<SubmitOutcome> {
     if (prepared instanceof Promise) return prepared;
+    const { lateEntry } = prepared.submission;
+    const ahead = lateEntry && { ...admitted(lateEntry, this.deps), staysWithNext: true as const };
     return submitOne<Insert>(
-      { submitAll: (one, answer) => this.#insertAll(one, answer) },
+      { submitAll: (one, answer) => this.#insertAll(one, answer, ahead) },
       prepared,
     );
   }
 
-  #insertAll(inserts: readonly Insert[], answer: SubmitAnswer): void {
+  /** `ahead` shares its batch, and so its faults, with the first job. */
+  #insertAll(inserts: readonly Insert[], answer: SubmitAnswer, ahead?: NewActor): void {
     if (inserts.length > 0) this.holding?.onInsert();
-    this.deps.system.createAll(inserts.map(({ draft }) => draft), (at, outcome) => {
+    const drafts = inserts.map(({ draft }) => draft);
+    if (ahead) drafts.unshift(ahead);
+    this.deps.system.createAll(drafts, (place, outcome) => {
+      const at = ahead ? place - 1 : place;
+      if (at < 0) return;
       if (outcome instanceof Error) return answer(at, outcome);
       const insert = inserts[at]!;
       if (outcome.kind === "exists") return answerWith(this.#meetExisting(insert), at, answer);
@@ -230,7 +251,7 @@ export class UnorderedSubmissions {
     if (naming.kind === "own") {
       // A repetition must find the job that it has made itself (submit.U2).
       const isFree = !naming.mayBeDeleted && tries < NAMING_TRIES_MAX &&
-        await freeId(this.deps, id);
+        await freeId(this.deps, id, naming.triedAtMs);
       if (!isFree) return await takenOutcome(this.deps, id, submission);
     }
     if (naming.kind === "idempotent") {
@@ -272,21 +293,24 @@ async function takenOutcome(
 ): Promise<SubmitOutcome> {
   if (!mayBeDeleted && namespaces === undefined) return { kind: "taken", id };
   const found = await system.read(id);
-  if (mayBeDeleted && found === undefined) return { kind: "untraceable", id }; // (submit.U2)
+  if (mayBeDeleted && (found === undefined || isPurged(found))) return { kind: "untraceable", id }; // (submit.U2)
   const isOwn = namespaces === undefined || ownJob(found, { namespaces }) !== undefined;
   return { kind: "taken", id, ...(!isOwn && { why: TAKEN_BY_OTHERS }) }; // (submit.U5)
 }
 
 /** Undefined: the key is free again, because its job's retention ran out in between, or it was deleted for good. */
 async function repeatedOutcome(
-  { system, clock, queues }: SubmissionDeps,
+  deps: SubmissionDeps,
   id: ActorId,
   { spec, naming }: {
     readonly spec: JobSpec;
     readonly naming: Extract<Naming, { kind: "idempotent" }>;
   },
 ): Promise<SubmitOutcome | undefined> {
+  const { system, clock, queues } = deps;
   const snapshot = await system.read(id);
+  const mayBeKept = snapshot !== undefined && mayKeepId(snapshot) && !naming.mayBeDeleted;
+  if (mayBeKept && await freeId(deps, id, naming.triedAtMs)) return undefined;
   const existing = snapshot && recordOf(snapshot, { nowMs: clock.wallMs(), queues });
   if (existing === undefined) return naming.mayBeDeleted ? { kind: "untraceable", id } : undefined; // (submit.U2)
   const whose = spec.namespaces === undefined ? {} : { namespaces: spec.namespaces };
