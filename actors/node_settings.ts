@@ -6,10 +6,7 @@
  * @module
  */
 export interface NodeSettings {
-  readonly jobs: {
-    readonly finishStartedFirst: boolean;
-    readonly progressResetsPostponements: boolean;
-  };
+  readonly jobs: { readonly finishStartedFirst: boolean };
   readonly workers: { readonly probation: boolean; readonly retryOnProbation: boolean };
   readonly namespaces: Readonly<Record<string, { readonly slots: number | null }>>;
 }

@@ -14,10 +14,4 @@ export const jobs = z.strictObject({
       "docs/reference/queues.md.",
     relation: "Use the same value on all nodes.",
   }),
-  progressResetsPostponements: field(z.boolean().default(false), {
-    description:
-      "A job's `maxPostponements` counts only the postponements since its work last made " +
-      "progress; see docs/reference/retries.md.",
-    relation: "Use the same value on all nodes.",
-  }),
 }).prefault({});

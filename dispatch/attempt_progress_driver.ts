@@ -1,5 +1,5 @@
 /**
- * AttemptProgress: whether an attempt has brought its job further than the earlier ones did (job.PP2).
+ * AttemptProgress: whether an attempt has brought its job further than the earlier ones did (job.PP3).
  * @module
  */
 import { hasResult, type StepEffects } from "../actors/job/attempt/attempt.ts";
@@ -21,12 +21,8 @@ export class AttemptProgress {
 
   get isMade(): boolean {
     // Only the last checkpoint counts: a handler may write the same ones in each attempt.
-    return this.#hasStep || this.#lastDigest !== this.#digest;
-  }
-
-  /** Its progress is no more than a count of refusals would leave (job.PP3). */
-  get isOnlyCheckpoint(): boolean {
-    return this.isMade && !this.#hasStep && this.#checkpointChanges <= COUNTING_CHECKPOINTS_MAX;
+    return this.#hasStep ||
+      this.#lastDigest !== this.#digest && this.#checkpointChanges > COUNTING_CHECKPOINTS_MAX;
   }
 
   stepStored(effects: StepEffects | undefined): void {

@@ -43,10 +43,12 @@ import type {
 } from "../actors/job/attempt/attempt.ts";
 import { keyOfLane, queueOfLane } from "../actors/job/codec.ts";
 import type { AbortReason, JobMessage, JobReply } from "../actors/job/messages.ts";
+import { raisedBudget } from "../actors/job/retry_policy.ts";
 import { type JobNews, LOG_STREAM } from "../actors/job/state.ts";
 import { stepOf } from "../actors/job/stream/line.ts";
 import { AttemptCooldowns } from "./attempt_cooldowns_driver.ts";
 import { AttemptProgress } from "./attempt_progress_driver.ts";
+import { AttemptSteps } from "./attempt_steps.ts";
 import {
   AttemptWriter,
   type AttemptWriterOptions,
@@ -177,7 +179,8 @@ interface Attempt {
   failures: StepFailures | undefined;
   neighbours: StepNeighbours | undefined;
   cooldowns: AttemptCooldowns | undefined;
-  /** Undefined: it is its job's first, so there are no postponements to reset. */
+  steps: AttemptSteps | undefined;
+  /** Undefined: it is its job's first, so there are no cooldowns to reset. */
   readonly progress: AttemptProgress | undefined;
   /** Of the large values in its job's history. */
   largeChars: number;
@@ -192,7 +195,7 @@ interface Attempt {
 /** The addressee of an attempt's messages. */
 type Sender =
   & Pick<Attempt, "id" | "key">
-  & Partial<Pick<Attempt, "news" | "holdsRoom" | "progress">>
+  & Partial<Pick<Attempt, "news" | "holdsRoom" | "progress" | "steps">>
   & {
     readonly execution: Pick<Execution, "supervisor" | "acknowledged">;
   };
@@ -265,6 +268,7 @@ export class Attempts implements AttemptReports {
       failures: undefined,
       neighbours: undefined,
       cooldowns: undefined,
+      steps: order.setbacks && new AttemptSteps(order.setbacks),
       progress: hasHistory ? new AttemptProgress(order.checkpoint) : undefined,
       largeChars: 0,
       isPaced: execution.supervisor !== undefined && (inputChars > 0 || !!order.hadLargeInput),
@@ -302,7 +306,10 @@ export class Attempts implements AttemptReports {
   news({ token }: AttemptKey, news: AttemptNews): void {
     const attempt = this.#open(token);
     if (attempt === undefined) return;
-    if (news.begun) (attempt.neighbours ??= new StepNeighbours()).heardOf(news.begun);
+    if (news.begun) {
+      (attempt.neighbours ??= new StepNeighbours()).heardOf(news.begun);
+      attempt.steps ??= new AttemptSteps();
+    }
     if (news.cooldowns) this.#cooldownsOf(attempt).ask(news.cooldowns); // (dispatch.X9)
     if (news.status !== undefined || news.begun) this.#news.news(attempt, news);
   }
@@ -328,7 +335,7 @@ export class Attempts implements AttemptReports {
     this.#options.replayWarnings.note(line, source);
   }
 
-  async step(key: AttemptKey, ...step: KeptStep): Promise<void> {
+  async step(key: AttemptKey, ...step: KeptStep): Promise<number | void> {
     const [name, result, turn, effects, times] = step;
     const attempt = this.#opened(key);
     const largeSum = attempt.largeChars + largeChars(result);
@@ -349,6 +356,7 @@ export class Attempts implements AttemptReports {
         ),
     );
     attempt.progress?.stepStored(effects);
+    return (attempt.steps ??= new AttemptSteps()).stored(step) || undefined;
   }
 
   async wait(key: AttemptKey, asked: WaitRequest): Promise<WaitAnswer> {
@@ -591,7 +599,8 @@ export class Attempts implements AttemptReports {
     this.#writerOf(attempt).resumeAfter(steps, order.waitSummary?.begun);
     for (const step of history.steps) attempt.failures = withFailureOf(step, attempt.failures);
     const { valueBytesMax } = this.#options;
-    attempt.execution.run({ ...order, ...history, revision: REVISION, valueBytesMax });
+    const budget = raisedBudget(order, attempt.steps?.resume(history.steps) ?? 0);
+    attempt.execution.run({ ...order, ...history, ...budget, revision: REVISION, valueBytesMax });
   }
 
   /** A timer can fire early: it has a longest delay, and the clock may be set back. */
@@ -621,7 +630,12 @@ export class Attempts implements AttemptReports {
     if (log !== undefined) message.log = log;
     if (sender.news !== undefined) message.news = sender.news;
     if (sender.progress?.isMade) message.hasProgressed = true;
-    if (sender.progress?.isOnlyCheckpoint) message.hasOnlyCheckpoint = true;
+    if (sender.steps !== undefined) {
+      const unfinished = sender.steps.unfinished(outcome, sender.news?.begun);
+      const { succeeded } = sender.steps;
+      if (unfinished.length > 0) message.unfinishedSteps = unfinished;
+      if (succeeded.length > 0) message.succeededSteps = succeeded;
+    }
     if (execution.supervisor !== undefined) message.supervisor = execution.supervisor;
     this.signal(id, message, (settled) => {
       if (settled.kind !== "handled" && settled.kind !== "missing") {

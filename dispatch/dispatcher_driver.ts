@@ -43,7 +43,6 @@ export interface DispatcherOptions
   readonly boot: InstanceId;
   /** Who hears of jobs' changes. */
   readonly events: Pick<JobEvents, "publish">;
-  readonly warn: (warning: Extract<JobEffect, { kind: "warn" }>, job: ActorId) => void;
   /** After a change, the system must be told that limits have changed. */
   readonly pauses: Pick<NamedPauses, "holdsJobs" | "holds" | "over">;
   readonly remoteWorkers:
@@ -213,8 +212,6 @@ export class Dispatcher implements WakeAdmission {
         return this.#runnerOf(effect)?.abort(effect);
       case "confirm":
         return this.#runnerOf(effect)?.confirm(effect);
-      case "warn":
-        return this.#options.warn(effect, id);
       case "take-over":
         return this.#options.remoteWorkers.takeOver(effect, snapshot.index.lane);
       default:

@@ -474,7 +474,7 @@ export interface HandlerContext extends Submit {
   readonly createdAt: Date;
   /** 1 for the first. An attempt that was lost or interrupted is repeated under the same number. */
   readonly attempt: number;
-  /** The number of the last attempt that the retry rules allow. */
+  /** The number of the last attempt that the retry rules allow. It grows when a step that had failed succeeds. */
   readonly maxAttempts: number;
   /** No retry follows if this attempt fails. An error that isn't retried fails the job earlier. */
   readonly isLastAttempt: boolean;

@@ -25,7 +25,6 @@ import { RemoteWorkers } from "../dispatch/workers/remote_workers_driver.ts";
 import { WaitCauses } from "../dispatch/wait_causes_driver.ts";
 import type { Claimant } from "../runtime/store/port.ts";
 import { Passages } from "../services/pauses/passages_driver.ts";
-import { handlerWarnings } from "./handler_warnings.ts";
 
 export interface ActorsOptions extends
   Omit<FeatureNode, "partsOf" | "isForWorkers">,
@@ -127,7 +126,6 @@ export function hostActors(options: ActorsOptions): NodeActors {
     attempts,
     boot: claimant.boot,
     remoteWorkers: workers,
-    warn: handlerWarnings(log),
   });
   const passages = new Passages({ clock, nodes });
   events.subscribe(passages);

@@ -80,9 +80,6 @@ export const LOG_EVENTS: Readonly<Record<string, Readonly<Record<string, string>
   },
   "Jobs, queues and schedules": {
     "job.cooldown-renewed": "A job [keeps renewing a cooldown](retries.md#limiting-postponements).",
-    "job.limit-passed":
-      "A job goes on [past its `maxPostponements`](retries.md#limiting-postponements), because " +
-      "it has stored a checkpoint. Logged once for each handler.",
     "queue.overridden":
       "A queue's stored settings [override the configuration](queues.md#in-the-configuration).",
     "queue.holds-slots":

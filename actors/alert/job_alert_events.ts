@@ -14,6 +14,7 @@ import { decoded, ifReadable } from "../../runtime/unreadable.ts";
 import { countsAsFailed, isCancelledByDeadline } from "../job/deadlines/cancel_time.ts";
 import type { JobEvent } from "../job/events.ts";
 import { hasHold } from "../job/failure/hold.ts";
+import { spentBeforeRetry } from "../job/setbacks.ts";
 import type { JobState, ServiceLevel } from "../job/state.ts";
 import { traceparentOf } from "../job/job_trace.ts";
 import { RELAY_QUEUE, relayTaskOf } from "../job/submitting/relay.ts";
@@ -137,7 +138,7 @@ function recoveryOf(before: JobState, after: JobState): string | null {
     return null;
   }
   if (hasHold(before) && !hasHold(after)) return "is no longer held";
-  if (!wasRetried(before)) return null;
+  if (spentBeforeRetry(before) === 0) return null;
   if (after.state === "completed") return "has completed after a retry";
   return after.run === before.run ? null : "has continued as new after a retry";
 }
@@ -158,11 +159,6 @@ export function isMet(level: ServiceLevel, job: JobState): boolean {
     case "success":
       return job.state === "completed";
   }
-}
-
-/** A retry by hand adds to the attempts that the job may have. */
-function wasRetried({ maxAttempts, spec }: JobState): boolean {
-  return maxAttempts > spec.retry.attempts;
 }
 
 function errorText({ error }: JobState): string {

@@ -14,7 +14,7 @@ import { stepStream } from "./attempt/step_journal.ts";
 import type { TakenSignal } from "./attempt/attempt.ts";
 import { startSinceRetryOf } from "./first_start.ts";
 import { type BeginTrace, traceparentOf } from "./job_trace.ts";
-import { resetPostponements } from "./postponements.ts";
+import { resetSetbacks } from "./setbacks.ts";
 import type { JobSpec } from "./spec.ts";
 import type { AttemptRecord, JobState } from "./state.ts";
 import { type JobPatch, type JobStep, unchanged } from "./step.ts";
@@ -39,7 +39,7 @@ export function nextRun(
     firstStartedAtMs: null,
     counted: 0,
     lost: 0,
-    ...resetPostponements(job),
+    ...resetSetbacks(job),
     maxAttempts: job.spec.retry.attempts,
     attempts: [{ ...last, error: continuedReport(run) }],
     error: null,

@@ -61,15 +61,14 @@ import {
   afterProgress,
   cooldownLine,
   type DeclaredMaxPostponements,
+  hasPassed,
   type LastPassed,
-  passedLimitWarning,
-  type Progress,
-  progressOf,
   raisedCounts,
   tooManyPostponements,
   withPassage,
 } from "./postponements.ts";
 import { afterReturns, returnsLine } from "./returns.ts";
+import { afterRecovery, withSetback } from "./setbacks.ts";
 import { orderOf, withoutInput } from "./start.ts";
 import { afterLoss, isConvicted, unsuspected } from "./suspicion.ts";
 import { AWAITS_UPGRADE, postponedReport, resumesAtMs } from "./attempt/postponement.ts";
@@ -82,7 +81,6 @@ import {
   unchanged,
   withInserts,
   withLogLine,
-  withNodeWarning,
 } from "./step.ts";
 import {
   type AttemptEnd,
@@ -94,7 +92,6 @@ import {
   type RunningAttempt,
 } from "./state.ts";
 import { patchOfNews } from "./status.ts";
-import type { NodeSettings } from "../node_settings.ts";
 
 /** The name of a time-out in the policy's lists, and for users. */
 const TIMEOUT_ERROR_NAME = "TimeoutError";
@@ -112,7 +109,6 @@ type End<Kind extends AttemptOutcome["kind"]> = Extract<AttemptOutcome, { kind: 
 
 /** What an end needs of its node. */
 export interface EndTerms {
-  readonly settings: NodeSettings;
   /** Begins the trace of a job's next run; undefined: tracing is off. */
   readonly beginTrace: BeginTrace | undefined;
   /** For jobs that were accepted before their handler declared a limit. */
@@ -138,8 +134,8 @@ interface Ending {
   readonly chance: number;
   /** The attempt has ended with a mismatch that holds the job. */
   readonly holds?: boolean;
-  /** The job's progress, if that hasn't reset its postponements. */
-  readonly ignoredProgress?: Progress | undefined;
+  /** The ids of the steps in which the attempt has ended. */
+  readonly steps?: readonly string[] | undefined;
 }
 
 /** `ended`: the attempt `token` ended with `outcome` (job.J7). */
@@ -173,21 +169,20 @@ export function ended(
     : { ...past, ...patchOfNews(past, message.news) };
   const { id, chance } = context;
   const runMs = "runMs" in outcome ? outcome.runMs : undefined;
-  const progress = progressOf({ id, job }, message, terms.lastPassed);
+  const recovered = afterRecovery(judged, message.succeededSteps);
   const step = conclude({
     id,
-    job: progress ? afterProgress(judged, progress, terms.settings) : judged,
+    job: afterProgress({ id, job: recovered }, message, terms.lastPassed),
     running,
     nowMs,
     runMs,
     chance,
     terms,
     holds,
-    ignoredProgress: terms.settings.jobs.progressResetsPostponements ? undefined : progress,
+    steps: message.unfinishedSteps,
   }, outcome);
   const decided = withLogLine(step, outlivedExpiryLine(job, step.state, nowMs));
-  const hasPassed = job.cooldowns !== undefined && (message.hasProgressed || outcome.kind === "ok");
-  const concluded = hasPassed ? withPassage(decided) : decided; // (job.PP2)
+  const concluded = hasPassed(job, message) ? withPassage(decided) : decided;
   if (running.worker === undefined && message.log === undefined) return concluded;
   const { state, effects, carries } = concluded;
   const reply = running.worker ? replyToWorker(state) : concluded.reply ?? DONE;
@@ -479,6 +474,7 @@ function attemptFailed(
       ...OVER,
       ...past,
       ...laneAfter(ending),
+      ...withSetback(job, "failure", ending.steps),
       state: "retrying",
       runAtMs: nowMs + verdict.delayMs,
       error,
@@ -535,8 +531,9 @@ function lost(ending: Ending, outcome: End<"lost">): JobStep {
     });
   }
   const suspect = ran && { suspicion: afterLoss(job.suspicion, ran) };
-  const patch = { ...AGAIN, ...past, ...suspect, ...laneAfter(ending), error: outcome.error };
-  return transitionTo(job, patch, ending);
+  const setback = !shared && withSetback(job, "loss", ending.steps);
+  const patch = { ...AGAIN, ...past, ...suspect, ...setback, ...laneAfter(ending) };
+  return transitionTo(job, { ...patch, error: outcome.error }, ending);
 }
 
 function interrupted(ending: Ending, outcome: End<"interrupted">): JobStep {
@@ -569,9 +566,9 @@ function postponed(
   const { job, nowMs } = ending;
   const { rerun } = outcome;
   const limit = job.spec.maxPostponements ?? ending.terms.maxPostponementsOf(job.spec);
-  const counts = raisedCounts(job, outcome, limit);
+  const counts = raisedCounts(job, outcome, { limit, steps: ending.steps });
   if (limit !== undefined && (counts.postponements ?? 0) > limit) {
-    const error = tooManyPostponements(limit, ending.ignoredProgress);
+    const error = tooManyPostponements(limit, ending.steps !== undefined);
     return failed(
       ending,
       { ...counted(ending, "error", error), ...withRerun(ending, rerun) },
@@ -593,11 +590,7 @@ function postponed(
     state: "scheduled",
     runAtMs,
   }, ending);
-  const logged = withLogLine(step, cooldownLine(job.spec, counts, nowMs));
-  const passed = counts.postponements ? passedLimitWarning(step.state, limit) : undefined;
-  if (passed === undefined) return logged;
-  const line = `${new Date(nowMs).toISOString()} ${passed.text}`;
-  return withNodeWarning(withLogLine(logged, line), passed);
+  return withLogLine(step, cooldownLine(job.spec, counts, nowMs));
 }
 
 /** Its handler can only wait. Nothing is counted, and losses before this progress no longer are. */

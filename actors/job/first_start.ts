@@ -2,6 +2,7 @@
  * FirstStart: when a job began. `startedAtMs` is only its latest start, and a replay replaces its attempt's record.
  * @module
  */
+import { spentBeforeRetry } from "./setbacks.ts";
 import type { JobState } from "./state.ts";
 
 /** Null: it hasn't started, or a version before 0.7.0 may have replaced the record of its start. */
@@ -17,10 +18,9 @@ export function firstStartOf(job: JobState): number | null {
  * has replaced that record of a workflow, so there it is the end of the attempt before.
  */
 export function startSinceRetryOf(job: JobState): number | null {
-  const { attempts, running, maxAttempts, spec, waits } = job;
+  const { attempts, running, waits } = job;
   const firstMs = firstStartOf(job);
-  // A retry by hand adds to the attempts that the job may make.
-  const spent = maxAttempts - spec.retry.attempts;
+  const spent = spentBeforeRetry(job);
   const at = attempts.findLastIndex(({ number, outcome }, at) =>
     number <= spent ||
     outcome === "cancelled" && (at + 1 < attempts.length || job.finishedAtMs === null)

@@ -103,10 +103,12 @@ type JobOrder =
     readonly log?: readonly string[];
     /** Its last ones. */
     readonly news?: JobNews;
-    /** It wasn't the job's first attempt, and has stored a step's result or a new checkpoint. */
+    /** It wasn't the job's first attempt, and has stored a step's result or several new checkpoints. */
     readonly hasProgressed?: true;
-    /** That progress is only a checkpoint or two, which may count refusals. */
-    readonly hasOnlyCheckpoint?: true;
+    /** The ids of the steps in which it has failed, was lost or was postponed (setbacks.ts). */
+    readonly unfinishedSteps?: readonly string[];
+    /** The ids of the steps of the job's setbacks that have succeeded. */
+    readonly succeededSteps?: readonly string[];
   }
   /** The attempt `token`, which goes on running, reports its waits; `steps`: how many the job has stored. */
   | {
@@ -520,15 +522,7 @@ export type JobEffect =
     readonly after: JobState;
     readonly runMs?: number | undefined;
     readonly hasPassed?: true;
-  }
-  /** Say this in the node's log too, because nobody may read the job's log before that is deleted. */
-  | { readonly kind: "warn"; readonly handler: string } & HandlerWarning;
-
-/** What is unclear in the program of a job's handler. */
-export interface HandlerWarning {
-  readonly event: string;
-  readonly text: string;
-}
+  };
 
 /** The effect of a start. */
 export type RunEffect = Extract<JobEffect, { kind: "run" }>;

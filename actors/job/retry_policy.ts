@@ -98,6 +98,14 @@ export function budgetOf({ spec, maxAttempts }: JobState, number: number): Budge
   return { maxAttempts, spentBefore: maxAttempts - spec.retry.attempts };
 }
 
+/** The budget of an order after so many of its job's failures have stopped counting. */
+export function raisedBudget({ maxAttempts, spentBefore }: Budget, recovered: number): Budget {
+  return {
+    ...(maxAttempts !== undefined && { maxAttempts: maxAttempts + recovered }),
+    ...(spentBefore !== undefined && { spentBefore: spentBefore + recovered }),
+  };
+}
+
 /** Tells whether the job has stored rules from its handler that a handler without `retry` wouldn't give it. */
 export function hasHandlerRules(job: JobState): boolean {
   const { asked, inherited } = job.spec.retry;

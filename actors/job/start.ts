@@ -167,6 +167,7 @@ export function orderOf(
     revision: undefined,
     valueBytesMax: undefined,
   };
+  if (job.setbacks !== undefined) order.setbacks = job.setbacks;
   if (hasHandlerRules(job)) order.hasHandlerRules = true;
   const parent = traceparentOf(spec);
   if (parent !== undefined) order.trace = { parent, queue: spec.queue };

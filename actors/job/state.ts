@@ -3,6 +3,7 @@
  * @module
  */
 import type { ActorId, InstanceId } from "../../runtime/ids.ts";
+import type { Setback } from "./attempt/attempt.ts";
 import type { ErrorReport } from "./attempt/error.ts";
 import type { BegunStep } from "./attempt/step_starts.ts";
 import type { JobSpec } from "./spec.ts";
@@ -117,11 +118,13 @@ export interface JobState {
   /** How often its handler has postponed it while it had a limit, and asked for a cooldown (postponements.ts). */
   readonly postponements?: number | undefined;
   readonly cooldowns?: number | undefined;
-  /** The postponements that doubtful progress has taken off that count. They only decide a warning (job.PP3). */
-  readonly forgivenPostponements?: number | undefined;
+  /** Those of its failures, losses and postponements that count only until their steps succeed (setbacks.ts). */
+  readonly setbacks?: readonly Setback[] | undefined;
+  /** The failures that no longer count for that reason, since its last manual retry. */
+  readonly recovered?: number | undefined;
   /** Present: its last attempts were lost with their remote workers. */
   readonly suspicion?: Suspicion;
-  /** Attempts allowed in all; a manual retry raises it. */
+  /** Attempts allowed in all; a manual retry raises it, and so does each recovered failure. */
   readonly maxAttempts: number;
   readonly startedAtMs: number | null;
   /** Read it with `firstStartOf`. Null: it runs from scratch, and no attempt has ended since. */

@@ -7,7 +7,7 @@
  */
 import type { ReducerContext, Step } from "../../runtime/actor/behaviour.ts";
 import type { Draft } from "../../runtime/snapshot.ts";
-import type { HandlerWarning, JobEffect, JobMessage, JobReply } from "./messages.ts";
+import type { JobEffect, JobMessage, JobReply } from "./messages.ts";
 import { withBreaches } from "./deadlines/sla.ts";
 import { type JobState, LOG_STREAM } from "./state.ts";
 
@@ -76,12 +76,6 @@ export function withLogLine(step: JobStep, line: string | undefined): JobStep {
   const { stream = LOG_STREAM, texts = [] } = step.carries?.lines ?? {};
   if (!line || stream !== LOG_STREAM) return step;
   return { ...step, carries: { ...step.carries, lines: { stream, texts: [...texts, line] } } };
-}
-
-/** `step`, with a warning for the node's log. */
-export function withNodeWarning(step: JobStep, warning: HandlerWarning): JobStep {
-  const effect = { kind: "warn", handler: step.state.spec.name, ...warning } as const;
-  return { ...step, effects: [...step.effects, effect] };
 }
 
 /** The step that does not change the job (job.J2). */

@@ -3,6 +3,7 @@
  * @module
  */
 import type { ActorId } from "../../runtime/ids.ts";
+import type { NodeSettings } from "../node_settings.ts";
 import type { ReservationTerms } from "../order/reservations.ts";
 import type { DeclaredCancelAfter } from "./deadlines/declared_deadline.ts";
 import type { RequiredKeyTerms } from "./collect/required_key.ts";
@@ -17,6 +18,7 @@ import type { IsForWorkers } from "./worker_lanes.ts";
 
 export interface JobTerms
   extends StartTerms, EndTerms, RequiredKeyTerms, ReservationTerms, HandledTerms {
+  readonly settings: NodeSettings;
   /** The message for a job that is being woken, which says who runs it; undefined: this node does. */
   readonly startOf: (id: ActorId) => StartMessage | undefined;
   readonly isForWorkers: IsForWorkers;

@@ -142,7 +142,7 @@ function betweenAttempts(job, { entries }, nowMs) {
     one.kind === "undo" ? [] : msOf(one.startedAt) ?? []
   );
   // A retry by hand adds to the attempts that the job may make.
-  const spentBeforeRetry = job.maxAttempts - job.retry.attempts;
+  const spentBeforeRetry = job.maxAttempts - job.retry.attempts - (job.recoveredAttempts ?? 0);
   return attempts.flatMap((attempt, at) => {
     const fromMs = Date.parse(attempt.finishedAt);
     const pause = attempt.outcome === "interrupted" ? attempt.error?.name : undefined;

@@ -70,7 +70,7 @@ export async function findChildren(
 export function beginningOf(job) {
   const { firstStartedAt = null, attempts, maxAttempts, retry, state, finishedAt } = job;
   const at = attempts.findLastIndex(({ number, outcome }, at) =>
-    number <= maxAttempts - retry.attempts ||
+    number <= maxAttempts - retry.attempts - (job.recoveredAttempts ?? 0) ||
     outcome === "cancelled" && (at + 1 < attempts.length || finishedAt === null)
   );
   const endedAt = attempts[at]?.finishedAt;

@@ -100,7 +100,6 @@ export function setup(
     chance: () => 0,
     nodes: isInCluster ? nodes : new Nodes(HERE),
     system: wakeups,
-    warn() {},
     events: {
       publish: (changes) => void events.push(changes.map((one) => one.after.state).join()),
     },

@@ -482,9 +482,11 @@ export class Lease implements Execution {
     return true;
   }
 
-  #write(name: string, write: () => Promise<void>): Promise<LocalVerdict> {
+  #write(name: string, write: () => Promise<number | void>): Promise<LocalVerdict> {
     const writes = this.#writes ??= new Map<string, Promise<LocalVerdict>>();
-    const written = writes.get(name) ?? write().then(() => OK, (error: Error): LocalVerdict => {
+    const stored = (recoveredAttempts: number | void): Verdict =>
+      recoveredAttempts ? { verdict: "ok", recoveredAttempts } : OK;
+    const written = writes.get(name) ?? write().then(stored, (error: Error): LocalVerdict => {
       writes.delete(name);
       if (this.state === "ending") return null;
       const retryable = "retryable" in error && error.retryable === true;

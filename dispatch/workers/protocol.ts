@@ -172,7 +172,10 @@ export type Report =
 export type EndAnswer = Pick<Extract<JobReply, { kind: "done" }>, "state" | "error">;
 
 export type Verdict =
-  | { readonly verdict: "ok"; readonly id?: string } & Omit<WaitAnswer, "refusal"> & EndAnswer
+  /** `recoveredAttempts`: the stored step has raised the attempt's `maxAttempts` by so many. */
+  | { readonly verdict: "ok"; readonly id?: string; readonly recoveredAttempts?: number }
+    & Omit<WaitAnswer, "refusal">
+    & EndAnswer
   | { readonly verdict: "retry"; readonly message: string }
   /** With a `state`, the attempt is over through the end that its worker has reported. */
   | { readonly verdict: "stale"; readonly message: string } & EndAnswer

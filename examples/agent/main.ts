@@ -52,8 +52,6 @@ print(`The model is "${models().chat.modelId}".`);
 
 const node = await runDevNode([
   Deno.args[0] ?? pathOf("."),
-  "--config",
-  pathOf("cluster.json"),
   "--http",
   "127.0.0.1:0",
 ]);

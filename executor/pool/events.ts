@@ -53,6 +53,7 @@ export type PoolEvent =
     readonly request: number;
     readonly problem: string | null;
     readonly id?: string;
+    readonly recoveredAttempts?: number;
     readonly waits?: WaitAnswer;
   }
   | { readonly kind: "host-up"; readonly host: number }

@@ -227,12 +227,16 @@ export class Pool {
 
   /** Sends the attempt the result of its durable report. */
   #answer(
-    kept: Promise<string | WaitAnswer | void>,
+    kept: Promise<string | number | WaitAnswer | void>,
     { ticket, request }: { ticket: number; request: number },
   ): void {
     kept.then(
       (value) => {
-        const given = typeof value === "string" ? { id: value } : value && { waits: value };
+        const given = typeof value === "string"
+          ? { id: value }
+          : typeof value === "number"
+          ? { recoveredAttempts: value }
+          : value && { waits: value };
         this.#step({ kind: "answer", ticket, request, problem: null, ...given });
       },
       (error) => {

@@ -137,6 +137,7 @@ export type HostCommand =
     readonly request: number;
     readonly problem: string | null;
     readonly id?: string;
+    readonly recoveredAttempts?: number;
     readonly waits?: WaitAnswer;
   }
   /**
@@ -261,6 +262,7 @@ export type SandboxCommand =
     readonly request: number;
     readonly problem: string | null;
     readonly id?: string;
+    readonly recoveredAttempts?: number;
     readonly waits?: WaitAnswer;
   };
 

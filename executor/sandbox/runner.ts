@@ -90,7 +90,10 @@ interface LiveAttempt {
   postponed: AttemptOutcome | null;
 }
 
-type Answer = Pick<SandboxCommand & { readonly kind: "answer" }, "problem" | "id" | "waits">;
+type Answer = Pick<
+  SandboxCommand & { readonly kind: "answer" },
+  "problem" | "id" | "recoveredAttempts" | "waits"
+>;
 /** A report that is answered. */
 type AnsweredReport = Extract<AttemptReport, { readonly request: number }>;
 
@@ -275,9 +278,9 @@ export class Runner {
             ...(effects !== undefined && { effects }),
             ...(times !== undefined && { times }),
           }),
-        checkpoint: (value, marks) => {
+        checkpoint: async (value, marks) => {
           const request = ++attempt.requests;
-          return this.#keep(attempt, { kind: "checkpoint", request, value, ...marks });
+          await this.#keep(attempt, { kind: "checkpoint", request, value, ...marks });
         },
         submit: async (call) => {
           const request = ++attempt.requests;
@@ -298,9 +301,10 @@ export class Runner {
   }
 
   /** Sends a durable report; resolves when it is stored. */
-  async #keep(attempt: LiveAttempt, report: AnsweredReport): Promise<void> {
-    const { problem } = await this.#ask(attempt, report);
+  async #keep(attempt: LiveAttempt, report: AnsweredReport): Promise<number | void> {
+    const { problem, recoveredAttempts } = await this.#ask(attempt, report);
     if (problem !== null) throw new Error(`the ${report.kind} could not be saved: ${problem}`);
+    return recoveredAttempts;
   }
 
   /** Sends a report and waits for its answer. */

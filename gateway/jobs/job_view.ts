@@ -234,6 +234,10 @@ export const jobResponseSchema = z.strictObject({
     description: "The attempt that began last, even if it waits.",
   }),
   maxAttempts: z.int(),
+  recoveredAttempts: z.int().optional().meta({
+    description: "Failed attempts that no longer count, because their steps have succeeded. " +
+      "Each has raised `maxAttempts`.",
+  }),
   attempts: z.array(attempt),
   sla: z.strictObject({
     startBy: moment.nullable(),
@@ -438,6 +442,7 @@ function remainder(record: JobRecord) {
     attempt: job.running?.number ?? job.counted,
     latestAttempt: latestAttempt(job),
     maxAttempts: job.maxAttempts,
+    recoveredAttempts: job.recovered,
     attempts,
     sla: slaView(job),
     tags: spec.tags,

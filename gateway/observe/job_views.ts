@@ -52,6 +52,7 @@ const JOB: Fields = {
   ...plain("id state failure retryingGroup progress run version shard node worker traceId"),
   ...plain("createdAt expiresAt firstStartedAt startedAt finishedAt heldSince hasWaited"),
   ...plain("firstRunStartedAt runAt keepPlace keyInherited attempt latestAttempt maxAttempts"),
+  ...plain("recoveredAttempts"),
   handled: plain("by detail"),
   ...plain("scheduleId flowId submittedBy submitted submitter changedBy cancelledBy completedBy"),
   result: RESULT,

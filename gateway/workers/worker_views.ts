@@ -108,6 +108,7 @@ export const workAnswerSchema = z.object({
     message: z.string().optional(),
     id: z.string().optional(),
     retryable: z.boolean().optional(),
+    recoveredAttempts: z.int().optional(),
     state: z.enum(JOB_STATES).optional(),
     error: z.object({ name: z.string(), message: z.string() }).optional(),
     begun: z.boolean().optional(),

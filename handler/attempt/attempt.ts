@@ -72,6 +72,8 @@ type Failure = AttemptOutcome & { readonly kind: "error" };
 export class Attempt implements StepHost, CheckpointHost {
   readonly steps: Steps;
   readonly after: StepHost["after"];
+  /** Called when a stored step has raised the job's `maxAttempts`. */
+  onRecovery: ((attempts: number) => void) | undefined;
   /** When its timeout began, or began anew. */
   #timedFromMs: number;
   readonly #facts: AttemptFacts;
@@ -114,9 +116,10 @@ export class Attempt implements StepHost, CheckpointHost {
       log: this.log,
       lost: this.#write,
       fail: (error) => this.endWith(failureOf(error)),
-      keep: (...step) => {
+      keep: async (...step) => {
         if (facts.stepsRestartTimeout && hasResult(step[3])) this.#timedFromMs = this.#nowMs();
-        return sink.step(...step);
+        const recovered = await sink.step(...step);
+        if (recovered) this.onRecovery?.(recovered);
       },
       submit: sink.submit,
       waits: facts.waits,

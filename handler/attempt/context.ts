@@ -124,6 +124,10 @@ export function createContext(facts: AttemptFacts, parts: ContextParts): Handler
     // Last, because V8 adds the properties after a computed key one by one.
     [ATTEMPT]: attempt,
   };
+  if (facts.attempt > 1) {
+    attempt.onRecovery = (attempts) =>
+      Object.assign(ctx, { maxAttempts: ctx.maxAttempts + attempts, isLastAttempt: false });
+  }
   ctx.step = checked("ctx.step", THREE, ctx.step);
   ctx.currentStep = checked("ctx.currentStep", [], ctx.currentStep);
   ctx.emit = checked("ctx.emit", ONE, ctx.emit);

@@ -59,7 +59,8 @@ export interface ReportSink {
   progress(percent: number): void;
   news(news: AttemptNews): void;
   log(line: string): void;
-  step(...step: KeptStep): Promise<void>;
+  /** As in `AttemptReports`. */
+  step(...step: KeptStep): Promise<number | void>;
   checkpoint(value: string, marks?: CheckpointMarks): Promise<void>;
   /** Resolves with the id of the future job. */
   submit(call: SubmitCall): Promise<string>;

@@ -72,15 +72,16 @@ type attempt struct {
 
 	// order keeps reports of waits apart from those of steps, so that the node and the handler agree
 	// on which result came first. Take it before mu.
-	order            sync.RWMutex
-	haltOnce         sync.Once
-	timeoutOnce      sync.Once
-	longStepOnce     sync.Once
-	returnsStepError atomic.Bool                     // the handler has returned the error of a step
-	isOutOfTries     atomic.Bool                     // the handler has returned the last error of a step with Retry
-	delivered        atomic.Int64                    // one more than the highest position whose result the handler has got
-	suspension       atomic.Pointer[reportBody]      // the end for which the handler is being unwound
-	handlerCtx       atomic.Pointer[context.Context] // as the middleware has passed it on
+	order             sync.RWMutex
+	haltOnce          sync.Once
+	timeoutOnce       sync.Once
+	longStepOnce      sync.Once
+	returnsStepError  atomic.Bool                     // the handler has returned the error of a step
+	recoveredAttempts atomic.Int64                    // the job's failures that its steps have made up for since it began
+	isOutOfTries      atomic.Bool                     // the handler has returned the last error of a step with Retry
+	delivered         atomic.Int64                    // one more than the highest position whose result the handler has got
+	suspension        atomic.Pointer[reportBody]      // the end for which the handler is being unwound
+	handlerCtx        atomic.Pointer[context.Context] // as the middleware has passed it on
 }
 
 // run calls the handler and reports how it ended. If the handler ignores its context, the attempt
@@ -259,6 +260,7 @@ func (a *attempt) doom(err error) error {
 func (a *attempt) stored(r *report) error {
 	switch v := a.await(r); v.Verdict {
 	case verdictOK:
+		a.recoveredAttempts.Add(v.RecoveredAttempts)
 		return nil
 	case verdictRefused:
 		if r.body.Kind == "step" && !v.Retryable { // a retry would repeat its effect, and be refused again
@@ -269,6 +271,9 @@ func (a *attempt) stored(r *report) error {
 		return ErrAttemptEnded
 	}
 }
+
+// maxAttempts returns the number of the job's last attempt, as of now.
+func (a *attempt) maxAttempts() int { return a.MaxAttempts + int(a.recoveredAttempts.Load()) }
 
 func (a *attempt) await(r *report) verdict {
 	select {

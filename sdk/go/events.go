@@ -74,7 +74,7 @@ func (a *attempt) stateAfter(end *reportBody, v verdict) State {
 	switch {
 	case v.State != "" || !v.isStored():
 		return v.State
-	case (end.Kind == "timeout" || end.allowsRetry()) && a.Attempt < a.MaxAttempts:
+	case (end.Kind == "timeout" || end.allowsRetry()) && a.Attempt < a.maxAttempts():
 		return StateRetrying
 	default:
 		return StateFailed

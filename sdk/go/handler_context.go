@@ -20,7 +20,7 @@ type Attempt struct {
 	Queue          string
 	ConcurrencyKey string    // the job's, or ""
 	Number         int       // 1 for the first attempt
-	MaxAttempts    int       // the number of the last attempt that the retry rules allow
+	MaxAttempts    int       // the number of the last attempt that the retry rules allow; it grows when a step that had failed succeeds
 	IsLastAttempt  bool      // no retry follows if it fails; an error that isn't retried fails the job earlier
 	IdempotencyKey string    // for services that deduplicate; the same in every attempt, until steps are undone
 	Fence          int64     // grows with every attempt, for storage that rejects outdated writers
@@ -50,8 +50,8 @@ func AttemptOf(ctx context.Context) Attempt {
 		Queue:          a.Queue,
 		ConcurrencyKey: a.ConcurrencyKey,
 		Number:         a.Attempt,
-		MaxAttempts:    a.MaxAttempts,
-		IsLastAttempt:  a.Attempt >= a.MaxAttempts || a.isOutOfTries.Load(),
+		MaxAttempts:    a.maxAttempts(),
+		IsLastAttempt:  a.Attempt >= a.maxAttempts() || a.isOutOfTries.Load(),
 		IdempotencyKey: a.IdempotencyKey,
 		Fence:          a.Fence,
 		ScheduledFor:   time.UnixMilli(a.ScheduledForMs),

@@ -318,6 +318,8 @@ type verdict struct {
 	ID        string `json:"id"`
 	Retryable bool   `json:"retryable"`
 
+	RecoveredAttempts int64 `json:"recoveredAttempts"` // the stored step has raised the attempt's MaxAttempts by so many
+
 	State State        `json:"state"` // of the job after an end
 	Error *ErrorReport `json:"error"` // a failure that the node has recorded instead of that end
 

@@ -108,11 +108,18 @@ function endFlaw(
     possible.push({ kind: "lost", error: { name: "", message: "" } });
     if (before.spec.delivery === "at-least-once") possible.push({ kind: "never-was" });
   }
+  // Only the failures that have happened in steps can stop counting.
+  const regained = (after.recovered ?? 0) - (before.recovered ?? 0);
+  const timesOf = (kind: string) =>
+    (before.setbacks ?? []).reduce((sum, one) => sum + (one.kind === kind ? one.times : 0), 0);
+  if (regained > timesOf("failure")) return `${regained} failures have stopped counting`;
+  const recovered = { ...before, maxAttempts: before.maxAttempts + regained };
   const fits = possible.some((end) => {
-    const { states, counted, lost } = consequenceOf(end, before);
+    const { states, counted, lost } = consequenceOf(end, recovered);
     const isAllowed = states.includes(after.state) || hasExpiredUnbegun(end, { before, after });
     return isAllowed && after.counted === before.counted + counted &&
-      after.lost === (lost === "reset" ? 0 : before.lost + lost);
+      (lost === "reset" ? after.lost === 0 : after.lost <= before.lost + lost &&
+        after.lost >= before.lost + lost - timesOf("loss"));
   });
   if (fits) return null;
   return `an attempt that ended ${possible.map(({ kind }) => kind).join(" or ") || "not at all"} ` +

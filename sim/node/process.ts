@@ -178,10 +178,7 @@ export class SimProcess {
       permitGatesMax: options.permitGatesMax,
       settings: {
         ...PLAIN_SETTINGS,
-        jobs: {
-          progressResetsPostponements: true,
-          finishStartedFirst: true,
-        },
+        jobs: { finishStartedFirst: true },
         workers: {
           probation: options.hasProtections ?? true,
           retryOnProbation: options.retriesOnProbation ?? false,

@@ -10,9 +10,7 @@ const LIMIT = 3;
 Deno.test("a job outlasts maxPostponements while the jobs of another node get through", {
   ignore: !await hasRedis(),
 }, async () => {
-  await using rig = await ClusterRig.start(["a", "b"], {
-    config: { jobs: { progressResetsPostponements: true } },
-  });
+  await using rig = await ClusterRig.start(["a", "b"]);
   await rig.untilBalanced();
   const [last] = await rig.idsOf(rig.nodes[0]!, { prefix: "last", count: 1 });
   const others = await rig.idsOf(rig.nodes[1]!, { prefix: "other", count: 2 * LIMIT });

@@ -1,7 +1,6 @@
 /** What the example agent makes of a provider's replies and refusals. */
 import assert from "node:assert/strict";
 import { chat } from "../../examples/agent/chat.ts";
-import config from "../../examples/agent/cluster.json" with { type: "json" };
 import { startMockProvider } from "../../examples/agent/mock_provider.ts";
 import { createTestNode } from "../../testing.ts";
 import { linesOfJobs } from "../support/warnings.ts";
@@ -73,7 +72,7 @@ Deno.test("the example's node keeps a long backlog of chats alive under a rate l
   });
   await using _ = server;
   for (const [name, value] of Object.entries(env)) Deno.env.set(name, value);
-  const node = createTestNode({ handlers: [chat], patienceMs: 120_000, config });
+  const node = createTestNode({ handlers: [chat], patienceMs: 120_000 });
   const jobs = await Promise.all(
     Array.from({ length: 25 }, () => node.client.submit(chat, { question: "Why?" })),
   );

@@ -7,9 +7,7 @@ import { GO, LANGUAGES, run } from "./conformance/languages.ts";
 Deno.test("in the workflows of the Go manual, a failing step repeats no other", {
   ignore: !LANGUAGES.some(({ name }) => name === "go"),
 }, async () => {
-  await using workspace = await Workspace.create({
-    config: { jobs: { progressResetsPostponements: true } },
-  });
+  await using workspace = await Workspace.create();
   const node = await workspace.start({ args: ["--defaults", "0.10"] });
   const cwd = workspace.path("go");
   cpSync(new URL("go_manual", import.meta.url), cwd, { recursive: true });

@@ -132,7 +132,7 @@ http = SimpleNamespace(post=post)
 RECIPE
 users = [str(at) for at in range(250)]
 for payloads in ([[one] for one in users], [users[:150]]):
-    with TestNode(progress_resets_postponements=True, raise_failures=False) as node:
+    with TestNode(raise_failures=False) as node:
         sent.clear()
         periods.clear()
         jobs = [node.client.submit(newsletter, payload) for payload in payloads]

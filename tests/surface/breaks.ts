@@ -29,6 +29,7 @@ const INTENDED: Readonly<Record<string, readonly RegExp[]>> = {
   start: [/^deno task test:(all-releases|released): is gone$/],
   configuration: [
     / › (keepRequireTls|dropRemovedRetry|freshIdempotencyKeys|strictSignalKeys): is gone$/,
+    / › progressResetsPostponements: is gone$/,
     /^\(cluster.json\) › (inherit|schedules › flowDeadlinesFromFire): is gone$/,
     / › defaults: was "0\.[89]"/,
     / › strictStorage: is gone$/,
@@ -62,7 +63,7 @@ const INTENDED: Readonly<Record<string, readonly RegExp[]>> = {
     /^log › (config\.deferred|declaration\.(deadline-ignored|key-not-required)): is gone$/,
     /^log › (job\.key-(blocked|unordered)|job\.signals-unread|worker\.defaults): is gone$/,
     /^log › (declaration\.mixed-collect|(flow|schedule)\.late|queue\.weight-limited): is gone$/,
-    /^log › job\.(completed-late|deadline-exceeded|items-expired|key-freed|overtaken): is gone$/,
+    /^log › job\.(limit-passed|completed-late|deadline-exceeded|items-expired|key-freed|overtaken): is gone$/,
     /^log › job\.place-(among-keys|lapsed|lost): is gone$/,
   ],
   go: [/^RetryOptions › SubmitChanged: is gone$/],
@@ -70,7 +71,7 @@ const INTENDED: Readonly<Record<string, readonly RegExp[]>> = {
     / › purge › \(cancel_dependents\): is gone$/,
     / › retry › \(submit_changed\): is gone$/,
     /^\w*(Task|Handler) › strict: is gone$/,
-    / › \((exit_when_refused|reserve_step_keywords|on_commit)\): is gone$/,
+    / › \((progress_resets_postponements|exit_when_refused|reserve_step_keywords|on_commit)\): is gone$/,
     / › \((fresh_idempotency_keys|inherit_concurrency_key|inherit_retry|strict_signal_keys)\): is gone$/,
   ],
 };

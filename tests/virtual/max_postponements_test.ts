@@ -9,7 +9,7 @@ const NOW = "2030-01-01T00:00:00.000Z";
 const alwaysRefused: JobDefinition["run"] = (ctx) => ctx.postpone("5s", { pause: "queue" });
 
 /** A node with the job `a`, whose handler is `run`. */
-async function nodeWith(run: JobDefinition["run"], options: object = {}, config = {}) {
+async function nodeWith(run: JobDefinition["run"], options: object = {}) {
   const seen = { calls: 0, warnedOf: [] as unknown[] };
   const handler: JobDefinition = {
     name: "call",
@@ -18,7 +18,7 @@ async function nodeWith(run: JobDefinition["run"], options: object = {}, config 
       return run(ctx, payload);
     },
   };
-  const node = virtualNode(NOW, config, {
+  const node = virtualNode(NOW, {}, {
     handlers: [handler],
     log(_level, _message, fields) {
       if (fields?.event === "job.cooldown-renewed") seen.warnedOf.push(fields.job);
@@ -56,37 +56,6 @@ Deno.test("an automatic retry keeps the count, and continuing as new resets it",
     }, { maxPostponements: 1 });
     await pass("1m");
     assert.equal((await job()).state, state);
-  }
-});
-
-Deno.test("a new checkpoint is progress, also before a wait, but the same one and a stored error aren't (job.PP2)", async () => {
-  const config = { jobs: { progressResetsPostponements: true } };
-  let calls = 0;
-  const refusedUntilTen: JobDefinition["run"] = (ctx) => ++calls < 10 ? ctx.postpone("1s") : null;
-  const cases: [string, JobDefinition["run"]][] = [
-    ["completed", (ctx) => ctx.checkpoint(calls)],
-    ["completed", async (ctx) => {
-      for (let key = 0; key <= calls; key++) {
-        await ctx.step("send", () => null, { key });
-        await ctx.sleep("1s", { key });
-      }
-    }],
-    ["failed", (ctx) => ctx.checkpoint("same".repeat(50))],
-    ["failed", async (ctx) => {
-      for (let key = 0; key <= calls; key++) {
-        const fail = () => Promise.reject(new Error("broken"));
-        await ctx.step("send", fail, { key, retry: { attempts: 1 } }).catch(() => {});
-      }
-    }],
-  ];
-  for (const [state, work] of cases) {
-    calls = 0;
-    const run: JobDefinition["run"] = async (
-      ctx,
-    ) => (await work(ctx, null), refusedUntilTen(ctx, null));
-    const { pass, job } = await nodeWith(run, { maxPostponements: 2 }, config);
-    await pass("1m");
-    assert.equal((await job()).state, state, String(work));
   }
 });
 

@@ -1,10 +1,7 @@
-/** Which progress lets a job pass its `maxPostponements`, or hides that it keeps renewing a cooldown. */
+/** Which progress hides that a job keeps renewing a cooldown. */
 import assert from "node:assert/strict";
 import type { HandlerContext } from "../../mod.ts";
 import { commandNode } from "../support/command_node.ts";
-
-const RESETS = { jobs: { progressResetsPostponements: true } };
-const PASSED = /postponed 4 times.*maxPostponements \(3\).*turn that option off.*in steps/;
 
 function assertLines(lines: readonly string[], expected: readonly RegExp[]): void {
   assert.equal(lines.length, expected.length, lines.join("\n"));
@@ -13,7 +10,6 @@ function assertLines(lines: readonly string[], expected: readonly RegExp[]): voi
 
 /** A job that is always refused, with `count` as its way to number the refusals. */
 async function refused(
-  config: Record<string, unknown>,
   count: (ctx: HandlerContext, refusal: number) => Promise<unknown>,
   options: { readonly pause?: "queue"; readonly jobs?: number; readonly limit?: null } = {},
 ) {
@@ -25,7 +21,7 @@ async function refused(
       await count(ctx, refusals.get(ctx.jobId)!);
       ctx.postpone("10s", { pause });
     },
-  }, config);
+  });
   for (let at = 0; at < jobs; at++) {
     await client.submit("main", null, {
       id: `job-${at}`,
@@ -45,21 +41,20 @@ async function inSteps(ctx: HandlerContext, refusal: number): Promise<void> {
 
 Deno.test("a job that counts its refusals fails at its limit", async () => {
   for (const count of [inCheckpoint, inSteps]) {
-    const { state, message, lines } = await refused({}, count);
+    const { state, message, lines } = await refused(count);
     assert.equal(state, "failed");
     assertLines(lines, []);
-    assert.match(message, /maxPostponements \(3\).*raise the limit/);
-    assert.equal(message.includes("progressResetsPostponements"), count === inSteps);
+    assert.match(message, /maxPostponements \(3\).*raise the limit.*inside steps/);
   }
 });
 
 Deno.test("a checkpoint hides no job that keeps renewing a cooldown", async () => {
   for (const jobs of [1, 2]) {
     const options = { pause: "queue", jobs, limit: null } as const;
-    const { lines } = await refused({}, inCheckpoint, options);
+    const { lines } = await refused(inCheckpoint, options);
     assertLines(lines, [/asked for 4 cooldowns.*checkpoint/]);
   }
-  const { state, lines } = await refused({}, inCheckpoint, { pause: "queue" });
+  const { state, lines } = await refused(inCheckpoint, { pause: "queue" });
   assert.equal(state, "failed");
   assertLines(lines, []);
 });
@@ -68,49 +63,18 @@ Deno.test("an import that stores several pages between its cooldowns gets no war
   const inPages = async (ctx: HandlerContext, refusal: number) => {
     for (const page of [1, 2, 3]) await ctx.checkpoint(3 * refusal + page);
   };
-  const unlimited = await refused({}, inPages, { pause: "queue", limit: null });
+  const unlimited = await refused(inPages, { pause: "queue", limit: null });
   assert.deepEqual([unlimited.state, unlimited.lines], ["scheduled", []]);
-  const advised = await refused(RESETS, inPages, { pause: "queue" });
-  assert.deepEqual([advised.state, advised.lines], ["scheduled", []]);
 });
 
 Deno.test("checkpoints around a call that is always refused don't hide its cooldowns", async () => {
   const around = async (ctx: HandlerContext, refusal: number) => {
     for (const phase of ["calling", "refused", "refused"]) await ctx.checkpoint([phase, refusal]);
   };
-  const { lines } = await refused({}, around, { pause: "queue", limit: null });
+  const { lines } = await refused(around, { pause: "queue", limit: null });
   assertLines(lines, [/asked for 4 cooldowns/]);
 });
 
-Deno.test("nodes that say what progress means for postponements warn only of checkpoints", async () => {
-  const saying = (value: boolean) => ({ jobs: { progressResetsPostponements: value } });
-  const outcomeOf = async (value: boolean, count: typeof inSteps) => {
-    const { state, lines } = await refused(saying(value), count, { pause: "queue" });
-    return [state, lines.length];
-  };
-  assert.deepEqual(await outcomeOf(true, inSteps), ["scheduled", 0]);
-  assert.deepEqual(await outcomeOf(true, inCheckpoint), ["scheduled", 2]);
-  assert.deepEqual(await outcomeOf(false, inSteps), ["failed", 0]);
-  assert.deepEqual(await outcomeOf(false, inCheckpoint), ["failed", 0]);
-});
-
-Deno.test("the node's log says once for each handler that its jobs pass their limit", async () => {
-  const logged: string[] = [];
-  const { client, pass } = commandNode(
-    {
-      async refused(ctx) {
-        await inCheckpoint(ctx, Number(ctx.lastCheckpoint ?? 0) + 1);
-        ctx.postpone("10s");
-      },
-    },
-    RESETS,
-    {
-      log(level, message, fields) {
-        if (level === "warn") logged.push(`${fields?.event} ${fields?.["handler"]} ${message}`);
-      },
-    },
-  );
-  for (const _ of [1, 2, 3]) await client.submit("refused", null, { maxPostponements: 3 });
-  await pass("65s");
-  assertLines(logged, [RegExp(`^job.limit-passed refused .*${PASSED.source}`)]);
+Deno.test("jobs that count their refusals in steps don't vouch for each other (job.PP2)", async () => {
+  assert.equal((await refused(inSteps, { pause: "queue", jobs: 2 })).state, "failed");
 });

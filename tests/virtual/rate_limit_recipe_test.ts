@@ -14,12 +14,9 @@ function usersOf(count: number, prefix = "user"): string[] {
   return Array.from({ length: count }, (_, at) => `${prefix}-${at}`);
 }
 
-/** The nodes' settings that the recipe asks for. */
-const ADVISED = { jobs: { progressResetsPostponements: true } };
-
 /** `header`: the provider's `Retry-After`. By default, that is the rest of its period. */
 async function setup(
-  { config = ADVISED, header }: { config?: Record<string, unknown>; header?: string } = {},
+  { header }: { header?: string } = {},
 ) {
   const sent: string[] = [];
   const warnings: string[] = [];
@@ -39,7 +36,7 @@ async function setup(
   }
   const recipe = await new ManualExamples("retries.md")
     .import<{ default: JobDefinition }>("=== 429", { scope: { fetch, url: "" } });
-  const node = virtualNode("2030-01-01T00:00:00Z", config, {
+  const node = virtualNode("2030-01-01T00:00:00Z", {}, {
     handlers: [recipe.default],
     log: (level, message) => void (level === "warn" && warnings.push(message)),
   });
@@ -102,15 +99,4 @@ Deno.test("the recipe for a 429 ends jobs that are always refused, beside steady
     );
   }
   await assertAllSent(ids, users);
-});
-
-Deno.test("a job that fails despite progress names the setting", async () => {
-  const { submit, pass, job, sent } = await setup({ config: {} });
-  const id = await submit(usersOf(90));
-  await pass("25m");
-  assert.match(
-    (await job(id)).error!.message,
-    /making progress.*jobs.progressResetsPostponements/,
-  );
-  assert.equal(sent.length, 21 * MAILS_PER_PERIOD);
 });

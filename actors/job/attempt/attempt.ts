@@ -92,6 +92,14 @@ export interface StepEffects extends CallOrder {
 /** What the next attempt does again: stored steps, and the sleeps with these ids. */
 export type Rerun = readonly (StepTry | string)[];
 
+/** Attempts that have ended alike in the same steps (../setbacks.ts). */
+export interface Setback {
+  readonly kind: "failure" | "loss" | "postponement";
+  /** The ids of those that have yet to succeed. */
+  readonly steps: readonly string[];
+  readonly times: number;
+}
+
 /** A signal that a wait has taken from the mailbox; `body` is JSON text. */
 export interface TakenSignal {
   readonly name: string;
@@ -122,8 +130,10 @@ export interface AttemptOrder {
   readonly scheduledForMs: number;
   /** The number of the job's last attempt under its present rules. */
   readonly maxAttempts?: number | undefined;
-  /** The attempts before its last manual retry. Absent: its handler's rules won't replace the present ones. */
+  /** The attempts that no longer count. Absent: its handler's rules won't replace the present ones. */
   readonly spentBefore?: number | undefined;
+  /** From the job, for the dispatcher. */
+  readonly setbacks?: readonly Setback[];
   /** The job has stored retry rules of its handler, which it loses if a deploy has removed them. */
   readonly hasHandlerRules?: true;
   /** Grows with every attempt of the job: for targets that refuse late writers. */
@@ -289,8 +299,8 @@ export interface AttemptReports {
   news(key: AttemptKey, news: AttemptNews): void;
   /** Lines for the job's log, at most `LOG_LINE_CHARS_MAX` each. */
   log(key: AttemptKey, lines: readonly string[]): void;
-  /** A step was completed. */
-  step(key: AttemptKey, ...step: KeptStep): Promise<void>;
+  /** A step was completed. Resolves with the number by which that raises the job's `maxAttempts`, if it does. */
+  step(key: AttemptKey, ...step: KeptStep): Promise<number | void>;
   /** Stores `value` (JSON text) for later attempts. */
   checkpoint(key: AttemptKey, value: string, marks?: CheckpointMarks): Promise<void>;
   /** Answers a request about the attempt's waits; rejects when the attempt is over. */

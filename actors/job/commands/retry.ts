@@ -16,7 +16,7 @@ import { undismissed } from "../failure/dismiss.ts";
 import { isExhausted, isHeld, released } from "../failure/hold.ts";
 import { withoutKeptPlace } from "../kept_place.ts";
 import type { RetryWish } from "../messages.ts";
-import { resetPostponements } from "../postponements.ts";
+import { resetSetbacks } from "../setbacks.ts";
 import { retryHeld } from "./retry_held.ts";
 import { dueAt, withBody, withFormerPayload, withoutExpiry, withTimes } from "./respec.ts";
 import {
@@ -76,7 +76,7 @@ export function newBudget(job: JobState): JobPatch {
     finishedAtMs: null,
     error: null,
     progress: null,
-    ...resetPostponements(job),
+    ...resetSetbacks(job),
   };
 }
 

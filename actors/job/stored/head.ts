@@ -11,6 +11,7 @@
 import { actorId, type InstanceId } from "../../../runtime/ids.ts";
 import type { Mutable } from "../../../runtime/mutable.ts";
 import { withFields } from "../../../runtime/unreadable.ts";
+import type { Setback } from "../attempt/attempt.ts";
 import type { BegunStep } from "../attempt/step_starts.ts";
 import type { JobSpec } from "../spec.ts";
 import type {
@@ -61,11 +62,11 @@ const ENDS: readonly AttemptEnd[] = ["ok", "error", "timeout", "lost", "cancelle
  * that it has created with ordered keys · k note of the checkpoint · l level of suspicion · t its trial · i who changed
  * it · d who cancelled it (these two are also read as fields) · s status · b steps that have begun · c warning that its
  * children escape its key · r returns in a row · o until when its ordered key watches it · u traits of submitted jobs ·
- * f status before an error · g first start · p postponements · Q forgiven ones · q cooldowns ·
+ * f status before an error · g first start · p postponements · q cooldowns · B setbacks · N recovered failures ·
  * M its time before its fan-out has put it off ·
  * G signals by its unique key (state.ts) · C the children that it has left at work [version, ids] ·
  * S its stream (stream/state.ts) · V version of its last event · K the place of its work [time, starts] ·
- * L is taken, and not read · U its failure is handled ·
+ * L and Q are taken, and not read · U its failure is handled ·
  * H its completion by hand (state.ts) ·
  * Z it keeps its id · W it has old deadlines · I when its latest item came ·
  * D from when its sla.cancelAfter counts · E when the late items of its list expire.
@@ -131,7 +132,8 @@ function annotationsOf(job: JobState): Record<string, unknown> {
   if (job.keyWarning !== undefined) notes.c = job.keyWarning;
   if (job.returns !== undefined) notes.r = job.returns;
   if (job.postponements !== undefined) notes.p = job.postponements;
-  if (job.forgivenPostponements !== undefined) notes.Q = job.forgivenPostponements;
+  if (job.setbacks !== undefined) notes.B = job.setbacks;
+  if (job.recovered !== undefined) notes.N = job.recovered;
   if (job.cooldowns !== undefined) notes.q = job.cooldowns;
   if (job.stream !== undefined) notes.S = job.stream;
   if (job.leftChildren) notes.C = [job.leftChildren.version, ...job.leftChildren.ids];
@@ -239,7 +241,8 @@ export function decodeHead(
   if (annotations.raw("F") !== undefined) job.followers = annotations.texts("F").map(actorId);
   if (returns !== null) job.returns = returns;
   if (annotations.raw("p") !== undefined) job.postponements = annotations.number("p", 0);
-  if (annotations.raw("Q") !== undefined) job.forgivenPostponements = annotations.number("Q", 0);
+  if (annotations.raw("B") !== undefined) job.setbacks = annotations.list("B").map(decodeSetback);
+  if (annotations.raw("N") !== undefined) job.recovered = annotations.number("N", 0);
   if (annotations.raw("q") !== undefined) job.cooldowns = annotations.number("q", 0);
   if (annotations.raw("C") !== undefined) job.leftChildren = decodeLeft(annotations.list("C"));
   if (annotations.raw("G") !== undefined) job.keySignals = readKeySignals(annotations.raw("G"));
@@ -293,6 +296,14 @@ function decodeBegun(value: unknown): BegunStep {
     throw corrupt(WHAT, 'annotation "b" is not a list of steps');
   }
   return value as BegunStep;
+}
+
+function decodeSetback(value: unknown): Setback {
+  const { kind, steps, times } = Object(value);
+  if (typeof kind !== "string" || !Array.isArray(steps) || typeof times !== "number") {
+    throw corrupt(WHAT, 'annotation "B" is not a list of setbacks');
+  }
+  return value as Setback;
 }
 
 function encodeRunning(running: RunningAttempt, birthMs: number): readonly unknown[] {

@@ -23,7 +23,7 @@ export const NO_QUOTAS: QuotaAccount & FanOutQuotas = {
 
 /** The settings of a node without a `cluster.json`. */
 export const PLAIN_SETTINGS: NodeSettings = {
-  jobs: { finishStartedFirst: false, progressResetsPostponements: false },
+  jobs: { finishStartedFirst: false },
   workers: { probation: true, retryOnProbation: false },
   namespaces: {},
 };

@@ -99,11 +99,8 @@ def test_with_a_fallback_any_header_postpones_and_counts(header: Any, seconds: i
     assert starts[1:] == [starts[0] + timedelta(seconds=seconds)]
 
 
-@pytest.mark.parametrize("is_chosen", [None, True, False])
 @pytest.mark.parametrize("in_steps", [False, True])
-def test_a_job_that_counts_its_refusals_fails_or_is_announced(
-    is_chosen: bool | None, in_steps: bool
-) -> None:
+def test_a_job_that_counts_its_refusals_fails(in_steps: bool) -> None:
     refusals: list[int] = []
 
     @orrery.handler(max_postponements=3)
@@ -115,28 +112,37 @@ def test_a_job_that_counts_its_refusals_fails_or_is_announced(
             ctx.checkpoint(len(refusals))
         ctx.postpone("10s")
 
-    with TestNode(raise_failures=False, progress_resets_postponements=is_chosen) as node:
+    with TestNode(raise_failures=False) as node:
         job = node.client.submit(refused, None)
         node.advance("2m")
-        error, log = job.get().error, job.logs()
-    is_announced = bool(is_chosen) and not in_steps
-    assert ["postponed 4 times" in line for line in log] == [True] * is_announced
-    assert (error is None) == bool(is_chosen)
-    if error is not None:
-        assert "raise the limit" in error["message"]
-        assert ("progress_resets_postponements" in error["message"]) == in_steps
+        error = job.get().error
+    assert error is not None
+    assert "raise the limit" in error["message"]
+    assert len(refusals) == 4
 
 
-@pytest.mark.parametrize(("pages", "warnings"), [(2, 1), (3, 0)])
-def test_several_checkpoints_in_an_attempt_are_more_than_a_count(pages: int, warnings: int) -> None:
-    @orrery.handler(max_postponements=3)
-    def imports(ctx: orrery.Context, payload: None) -> None:
-        first = ctx.last_checkpoint or 0
-        for page in range(pages):
-            ctx.checkpoint(first + page + 1)
-        ctx.postpone("10s")
+@pytest.mark.parametrize("postpones", [False, True])
+@pytest.mark.parametrize(("times", "state"), [(2, "completed"), (3, "failed")])
+def test_a_setback_no_longer_counts_once_its_step_has_succeeded(
+    postpones: bool, times: int, state: str
+) -> None:
+    calls: list[int] = []
+    were_last: list[bool] = []
 
-    with TestNode(progress_resets_postponements=True) as node:
-        job = node.client.submit(imports, None)
+    @orrery.handler(max_postponements=2)
+    def sends(ctx: orrery.Context, payload: None) -> None:
+        def send(item: int) -> None:
+            calls.append(item)
+            if calls.count(item) <= times:
+                if postpones:
+                    ctx.postpone("1s")
+                raise ConnectionError
+
+        for item in range(4):
+            ctx.step("send", send, item, key=item)
+        were_last.append(ctx.is_last_attempt)
+
+    with TestNode(raise_failures=False) as node:
+        job = node.client.submit(sends, None)
         node.advance("2m")
-        assert len(job.logs()) == warnings
+        assert (job.get().state, were_last) == (state, [False] if times == 2 else [])

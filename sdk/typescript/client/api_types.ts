@@ -2207,6 +2207,8 @@ export interface components {
             /** @description The attempt that began last, even if it waits. */
             readonly latestAttempt?: number;
             readonly maxAttempts: number;
+            /** @description Failed attempts that no longer count, because their steps have succeeded. Each has raised `maxAttempts`. */
+            readonly recoveredAttempts?: number;
             readonly attempts: readonly components["schemas"]["Attempt"][];
             readonly sla: {
                 readonly startBy: string | null;
@@ -5227,6 +5229,7 @@ export interface components {
                 readonly message?: string;
                 readonly id?: string;
                 readonly retryable?: boolean;
+                readonly recoveredAttempts?: number;
                 /** @enum {string} */
                 readonly state?: "scheduled" | "pending" | "running" | "retrying" | "completed" | "failed" | "cancelled";
                 readonly error?: {
@@ -10569,6 +10572,7 @@ export interface operations {
                         readonly message?: string;
                         readonly id?: string;
                         readonly retryable?: boolean;
+                        readonly recoveredAttempts?: number;
                         /** @enum {string} */
                         readonly state?: "scheduled" | "pending" | "running" | "retrying" | "completed" | "failed" | "cancelled";
                         readonly error?: {

@@ -92,8 +92,8 @@ export class Attempts {
         news: ({ token }, news) => this.#news(token, news),
         log: ({ token }, lines) => this.#log(token, lines),
         step: ({ token }, ...step) => this.#storeStep(token, stepOf(step)),
-        checkpoint: ({ token }, value, marks) =>
-          this.#store(token, { kind: "checkpoint", value, ...marks }),
+        checkpoint: async ({ token }, value, marks) =>
+          void await this.#store(token, { kind: "checkpoint", value, ...marks }),
         submit: ({ token }, call) => this.#submit(token, call),
         wait: ({ token }, request) => this.#wait(token, request),
         ended: ({ token }, outcome) => this.#ended(token, outcome),
@@ -234,16 +234,17 @@ export class Attempts {
     }
   }
 
-  #storeStep(token: string, step: Step): Promise<void> {
+  #storeStep(token: string, step: Step): Promise<number | void> {
     const attempt = this.#held.get(token)?.call.attempt;
     if (attempt !== undefined) this.#parts.events.stepFailed(attempt, step);
     const submitOrder = attempt?.takesSubmitOrder && step.submitOrder;
     return this.#store(token, { kind: "step", ...step, submitOrder });
   }
 
-  async #store(token: string, report: Report): Promise<void> {
-    const { verdict, message } = await this.#ask(token, report);
+  async #store(token: string, report: Report): Promise<number | void> {
+    const { verdict, message, recoveredAttempts } = await this.#ask(token, report);
     if (verdict !== "ok") throw new Error(`the ${report.kind} could not be kept: ${message}`);
+    return recoveredAttempts;
   }
 
   async #wait(token: string, request: WaitRequest): Promise<WaitAnswer> {

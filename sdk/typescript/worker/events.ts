@@ -160,7 +160,9 @@ export class Events {
 
   /** Without a `state`, the end isn't known to be stored. */
   #failed(attempt: Attempt, state: string | undefined, event: WorkerEvents["failed"]): void {
-    const { maxAttempts } = attempt;
+    // Its steps may have raised the limit since.
+    const isOutdated = state === "retrying" && attempt.attempt === attempt.maxAttempts;
+    const maxAttempts = isOutdated ? undefined : attempt.maxAttempts;
     const which = `attempt ${attempt.attempt}${
       maxAttempts === undefined ? "" : ` of ${maxAttempts}`
     }`;

@@ -140,6 +140,8 @@ export interface Verdict extends Omit<WaitAnswer, "refusal"> {
   /** The id of a submitted job. */
   readonly id?: string;
   readonly retryable?: boolean;
+  /** The stored step has raised the attempt's `maxAttempts` by so many. */
+  readonly recoveredAttempts?: number;
   /** What an end has made of its job. */
   readonly state?: "completed" | "retrying" | "failed" | "cancelled" | "scheduled" | "pending";
   /** A failure that the node has recorded in place of the reported end. */

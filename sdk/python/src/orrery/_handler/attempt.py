@@ -139,6 +139,8 @@ class Attempt:
         """That is why it is leaving."""
         self.is_spent = False
         """The last error of a step with `retry` has left its handler."""
+        self.recovered_attempts = 0
+        """Its stored steps have raised the job's `max_attempts` by so many."""
         self.atomic_blocks: AtomicBlocks | None = None
         self.given_position = -math.inf
         """The highest position that the handler has got."""

@@ -37,7 +37,6 @@ class TestNode(testing.TestNode):
         timeout: Duration | None = None,
         steps_restart_timeout: bool | None = None,
         drop_late_results: bool | None = None,
-        progress_resets_postponements: bool | None = None,
     ) -> None:
         if steps_restart_timeout is None:
             steps_restart_timeout = setting("STEPS_RESTART_TIMEOUT")
@@ -54,7 +53,6 @@ class TestNode(testing.TestNode):
             timeout=timeout,
             steps_restart_timeout=steps_restart_timeout,
             drop_late_results=drop_late_results,
-            progress_resets_postponements=progress_resets_postponements,
         )
 
     def _prepare(self, handler: Handler[Any, Any]) -> None:

@@ -25,8 +25,8 @@ from ._frozen import Handlers, check_called_handler, check_handlers_job
 from ._history import wait_id
 from ._jobs import Jobs
 from ._lists import refuse_item
-from ._postponements import COUNTING_CHECKPOINTS_MAX, REMEDIES, Progress, passed_limit_line
 from ._requests import not_modelled
+from ._setbacks import Setback, Use, recover, unfinished_steps
 from ._stored_job import StoredJob
 from ._submissions import submit
 from ._timeout_advice import timeout_advice, with_advice
@@ -34,6 +34,10 @@ from ._timeout_advice import timeout_advice, with_advice
 _UNLISTED_TIMEOUT = (
     'the attempt timed out, and is not retried, because the retry rule "on" doesn\'t list timeouts.'
     " To retry them, add TimeoutError to that list"
+)
+_POSTPONE_IN_STEPS = (
+    ". If the job gets further between its postponements, postpone it inside steps: a step's"
+    " postponements no longer count once it has succeeded"
 )
 _NOT_KEPT = (
     "a job with a retention of 0 is deleted before its readers get the end of its stream: give it a"
@@ -64,9 +68,10 @@ class Host:
         self._retry = retry_policy(retry_rules(job, handler))
         declared = handler.declaration.get("maxPostponements", math.inf)
         self._max_postponements = job.request.get("maxPostponements", declared)
-        self._first_checkpoint = job.history.checkpoint.get("checkpoint", "null")
-        self._checkpoint_changes = 0
-        self._has_stored_step = False
+        self._begun: list[dict[str, Any]] = []
+        self._stored: list[dict[str, Any]] = []
+        self._has_passed = False
+        """A step that had postponed the job has succeeded."""
         job.history.settle(job.agenda.now_ms, takes_signals=job.is_suspended)
         job.fence += 1
         data = attempt_data(job, handler, jobs.defaults)
@@ -117,7 +122,7 @@ class Host:
 
     def _take_starts(self) -> None:
         if (tries := self.attempt.starts.take_for_reports()) is not None:
-            self.job.history.starts = begun_report(tries)["steps"]
+            self._begun = self.job.history.starts = begun_report(tries)["steps"]
 
     def _take(self, report: dict[str, Any]) -> dict[str, Any]:
         """Applies a report that is no end, and returns the further fields of its verdict."""
@@ -137,16 +142,16 @@ class Host:
                 self._jobs.replay_warnings.note_lines(self.attempt.data, report["lines"])
             case "checkpoint":
                 _check_size(report["value"], "a checkpoint", _CHECKPOINT_CHARS_MAX)
-                before = history.checkpoint.get("checkpoint", "null")
                 history.store_checkpoint(report)
-                self._checkpoint_changes += history.checkpoint.get("checkpoint", "null") != before
             case "step":
                 _check_value(report["result"], f"the result of step {json.dumps(report['name'])}")
                 if history.size >= _HISTORY_MAX:
                     raise Refusal(422, _TOO_MANY)
                 history.store_step(report)
                 job.stream.keep(report)
-                self._has_stored_step |= "error" not in report
+                self._stored.append(report)
+                if "error" not in report:
+                    return self._recover(report)
             case "emit":
                 if any(
                     moment_ms(kept, 0) == 0 for kept in job.request.get("retention", {}).values()
@@ -171,6 +176,14 @@ class Host:
             case kind:
                 raise not_modelled(f'reports of the kind "{kind}"')
         return {}
+
+    def _recover(self, step: dict[str, Any]) -> dict[str, Any]:
+        job = self.job
+        kinds = recover(job.setbacks, step)
+        job.spent_before += kinds.count("failure")
+        job.postponements.count -= kinds.count("postponement")
+        self._has_passed |= "postponement" in kinds
+        return {"recoveredAttempts": kinds.count("failure")}
 
     def _report_waits(self, report: dict[str, Any]) -> dict[str, Any]:
         history = self.job.history
@@ -211,7 +224,10 @@ class Host:
     def _conclude(self, end: dict[str, Any]) -> None:
         jobs, job = self._jobs, self.job
         kind, now_ms = end["kind"], job.agenda.now_ms
-        progress = self._note_progress(end)
+        self._note_passages(end)
+        steps = unfinished_steps(end, self._begun, self._stored)
+        if steps and kind in ("failed", "timeout"):
+            job.setbacks.append(Setback("failure", steps))
         if "rerun" in end:
             job.history.rerun(end["rerun"])
         if kind == "completed":
@@ -227,7 +243,8 @@ class Host:
         elif kind == "timeout":
             advice = timeout_advice(job, self._handler, jobs.defaults)
             self._fail(with_advice({"error": OVERRUN} | end, self.attempt.error, advice))
-            if not self._retry.counts_timeout and job.counted < self.attempt.data["maxAttempts"]:
+            last = self.attempt.data["maxAttempts"] + self.attempt.recovered_attempts
+            if not self._retry.counts_timeout and job.counted < last:
                 job.log.append(_UNLISTED_TIMEOUT)
         elif kind == "continued":
             self._create_submitted(end.get("submitted", []))
@@ -242,47 +259,40 @@ class Host:
         elif kind == "postponed":
             until_ms = end.get("untilMs", now_ms + end.get("delayMs", 0))
             if until_ms != 0 or "pause" in end:  # Otherwise the library only needs a replay.
-                self._count_postponement(progress)
+                self._count_postponement(steps)
             job.schedule(max(now_ms + 1_000, until_ms))
         else:
             job.schedule(now_ms)
 
-    def _note_progress(self, end: dict[str, Any]) -> Progress:
-        """Returns the progress that the job has had, its own or that of its cooldown."""
+    def _note_passages(self, end: dict[str, Any]) -> None:
+        """A job's postponements count anew if another job of its cooldown has got through."""
         job, passages, counts = self.job, self._jobs.passages, self.job.postponements
         key = job.request.get("concurrencyKey")
-        checkpoint = job.history.checkpoint.get("checkpoint", "null")
-        is_own = self._has_stored_step or checkpoint != self._first_checkpoint
-        if counts.has_cooldown and (is_own or end["kind"] in ("completed", "continued")):
-            passages.note(job.queue, key)
         place = job.queue, (key if end.get("pause") == "key" else None)
-        has_progress = is_own or (self._pauses_others(end) and passages.has_new(place, counts))
-        counts.passages_seen = passages.count
-        counts.has_cooldown = self._pauses_others(end) or (counts.has_cooldown and not is_own)
-        if not has_progress:
-            return "none"
-        has_worked = self._has_stored_step or self._checkpoint_changes > COUNTING_CHECKPOINTS_MAX
-        is_only_checkpoint = is_own and not has_worked
-        if self._jobs.progress_resets_postponements:
-            counts.forgiven = counts.forgiven + counts.count if is_only_checkpoint else 0
+        if self._pauses_others(end) and passages.has_new(place, counts):
             counts.count = 0
-        return "checkpoint" if is_only_checkpoint else "work"
+            job.setbacks[:] = [one for one in job.setbacks if one.kind != "postponement"]
+        if counts.has_cooldown and (self._has_passed or end["kind"] in ("completed", "continued")):
+            passages.note(job.queue, key)
+        counts.passages_seen = passages.count
+        has_result = any("error" not in step for step in self._stored)
+        counts.has_cooldown = self._pauses_others(end) or (counts.has_cooldown and not has_result)
 
     def _pauses_others(self, end: dict[str, Any]) -> bool:
         return "pause" in end and (end["pause"] == "queue" or "concurrencyKey" in self.job.request)
 
-    def _count_postponement(self, progress: Progress) -> None:
+    def _count_postponement(self, steps: set[Use]) -> None:
         counts = self.job.postponements
         counts.count += 1
+        if steps:
+            self.job.setbacks.append(Setback("postponement", steps))
         if counts.count > self._max_postponements:
-            remedy = REMEDIES[progress if counts.count > 1 else "none"]
             why = (
                 "the handler postponed the job more often than maxPostponements "
-                f"({self._max_postponements}) allows. {remedy}"
+                f"({self._max_postponements}) allows. Remove the cause or raise the limit, and"
+                f" retry the job{'' if steps else _POSTPONE_IN_STEPS}"
             )
             raise Refusal(422, why, name="TooManyPostponements")
-        if counts.count + counts.forgiven == self._max_postponements + 1:
-            self.job.log.append(passed_limit_line(self._max_postponements))
 
     def _fail(self, end: dict[str, Any]) -> None:
         job = self.job

@@ -39,7 +39,6 @@ class Jobs:
         self.prepare: Callable[[Handler[Any, Any]], None] = lambda _: None
         self.replay_warnings = WorkerWarnings()
         self.defaults = Defaults()
-        self.progress_resets_postponements = False
         self.passages = Passages()
         self.with_items: set[str] = set()
         """The handlers for which items of lists were submitted."""
@@ -182,7 +181,7 @@ class Jobs:
             job.run, job.history, job.result, job.status = job.run + 1, History(), "null", "null"
             job.stream.begin_again()
         job.payload, job.spent_before = payload or job.payload, job.counted
-        job.postponements = Postponements()
+        job.postponements, job.setbacks = Postponements(), []
         job.finished_ms = job.error = job.progress = None
         job.is_cancelling, job.expires_ms = False, math.inf
         self._finished.remove(job)
@@ -197,7 +196,7 @@ class Jobs:
         job.run, job.payload = job.run + 1, payload
         job.request.pop("traceContext", None)
         job.counted = job.spent_before = 0
-        job.postponements = Postponements()
+        job.postponements, job.setbacks = Postponements(), []
         job.error = job.progress = None
         job.signal_keys = dict(list(job.signal_keys.items())[-1_000:])
         self._cancel_children(earlier)

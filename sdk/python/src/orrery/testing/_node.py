@@ -53,7 +53,6 @@ class TestNode:
         timeout: as for a worker.
         steps_restart_timeout: as for a worker.
         drop_late_results: as for a worker.
-        progress_resets_postponements: as a node's `jobs.progressResetsPostponements`.
     """
 
     __test__ = False
@@ -72,7 +71,6 @@ class TestNode:
         timeout: Duration | None = None,
         steps_restart_timeout: bool | None = None,
         drop_late_results: bool | None = None,
-        progress_resets_postponements: bool | None = None,
     ) -> None:
         refuse_compat_variable()
         check_strict(strict)
@@ -84,7 +82,6 @@ class TestNode:
             timeout=timeout,
             steps_restart_timeout=steps_restart_timeout,
         )
-        self._jobs.progress_resets_postponements = bool(progress_resets_postponements)
         self._hooks = hooks_of([*opentelemetry_middleware(), *middleware])
         self._driver = Driver(self._jobs, self._hooks, eager, raise_failures)
         self._added: set[str] = set()

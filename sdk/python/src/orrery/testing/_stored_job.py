@@ -15,6 +15,7 @@ from .._job import JobState
 from ._agenda import Agenda
 from ._history import History, OpenWait
 from ._postponements import Postponements
+from ._setbacks import Setback
 from ._stream import Stream
 
 _COOLDOWN_MS_MAX = 86_400_000
@@ -46,7 +47,8 @@ class StoredJob:
     counted: int = 0
     """Its attempts that have ended and count."""
     spent_before: int = 0
-    """Those before the last retry by hand."""
+    """Those before the last retry by hand, and the failures whose steps have succeeded."""
+    setbacks: list[Setback] = field(default_factory=list)
     postponements: Postponements = field(default_factory=Postponements)
     attempt: Attempt | None = None
     """The one that is running."""

@@ -97,7 +97,7 @@ class BaseContext:
     @property
     def max_attempts(self) -> int:
         """The number of the job's last attempt."""
-        return int(self._data["maxAttempts"])
+        return int(self._data["maxAttempts"]) + self._attempt.recovered_attempts
 
     @property
     def is_last_attempt(self) -> bool:

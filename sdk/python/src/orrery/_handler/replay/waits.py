@@ -394,6 +394,7 @@ class Waits:
             self._storing -= 1
             if sent.result()["verdict"] == "refused":
                 self.length -= 1
+            self._attempt.recovered_attempts += sent.result().get("recoveredAttempts", 0)
             report.verdict.set_result(sent.result())
             if self.in_use:
                 self.on_change()
