@@ -23,6 +23,7 @@ const FILE = "things.json";
 const ARGUMENTS: Readonly<Record<string, ArgumentsOf>> = {
   "submit": (id, queue) => ["mail", "--id", id, "--queue", queue],
   "update": (id) => [id, "--priority", "9"],
+  "complete": (id) => [id, "--result", "null"],
   "signal": (id) => [id, "approval"],
   "drop-signals": (id) => [id, "approval"],
   "unique get": (id, queue) => [id, "--queue", queue],
@@ -76,7 +77,7 @@ const ELSEWHERE = [
   "vacuum",
 ];
 
-const ends = (name: string) => Number(/cancel|purge|delete/.test(name));
+const ends = (name: string) => Number(/cancel|complete|purge|delete/.test(name));
 /** What ends things comes last: whoever follows a job hears of all that was done to it. */
 const NAMES = Object.keys(COMMANDS).filter((name) => !ELSEWHERE.includes(name))
   .toSorted((one, other) => ends(one) - ends(other));

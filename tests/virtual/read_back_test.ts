@@ -44,6 +44,7 @@ const SENT: Json = {
     jitter: 0.2,
     on: ["Busy"],
     notOn: ["Declined"],
+    exhausted: "hold",
     inherit: ["jitter"],
   },
   timeout: 61_000,
