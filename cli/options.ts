@@ -67,7 +67,7 @@ export const OPTIONS = {
   "max-wait": text("1m", "maximum total delay when debouncing"),
   "throttle": text("KEY", "run at most one job with this key per --every interval"),
   "shared": flag("let other handlers share the key of --unique, --debounce or --throttle"),
-  "from-start": flag("discard saved steps and checkpoints; also reruns completed jobs"),
+  "from-start": flag("run everything again, with new idempotency keys; also completed jobs"),
   "from-step": text("NAME", "run this step or child again, and what came after it"),
   "from-turn": text("N", "with --from-step: the Nth use of a repeated name; default: 1"),
   "rerun-id": text("TEXT", "with --from-step: rerun each job only once for this id"),

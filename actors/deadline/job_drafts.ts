@@ -11,6 +11,8 @@ import type { JobSpec } from "../job/spec.ts";
 import type { Place } from "../job/state.ts";
 import { draftOfDeadline } from "./behaviour.ts";
 import { type FirstSignals, withFirstSignals } from "../job/waits/key_signal_state.ts";
+import type { KeptKeys } from "../job/waits/state.ts";
+import { waitsWithKeys } from "../job/waits/step_keys.ts";
 
 /** How many actors {@link draftsOfJob} makes of such a job. */
 export function draftCountOf(job: Pick<JobSpec, "sla" | "expiry">): 1 | 2 {
@@ -20,16 +22,19 @@ export function draftCountOf(job: Pick<JobSpec, "sla" | "expiry">): 1 | 2 {
 /** The deadline first, if the job has any (deadline.DL2), then the job. */
 export function draftsOfJob(
   spec: JobSpec,
-  { id, nowMs, waiting = null, place, signals }: {
+  { id, nowMs, waiting = null, place, signals, keys }: {
     readonly id: ActorId;
     readonly nowMs: number;
     /** Another job has its key. */
     readonly waiting?: "key" | null;
     readonly place?: Place | undefined;
     readonly signals?: FirstSignals | undefined;
+    /** Those of the child that it replaces. */
+    readonly keys?: KeptKeys | undefined;
   },
 ): readonly Omit<Draft, "shard">[] {
-  const fresh = withFirstSignals(newJob(spec, nowMs), signals);
+  const made = newJob(spec, nowMs);
+  const fresh = withFirstSignals(keys ? { ...made, waits: waitsWithKeys(keys) } : made, signals);
   const state = place === undefined ? fresh : { ...fresh, place };
   const times = place && returnsToPlace(state) ? { ...spec, keepsPlace: true } as const : spec;
   const deadline = draftOfDeadline(times, { id, nowMs });

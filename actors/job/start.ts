@@ -31,7 +31,7 @@ import { type AssignedWorker, type JobState, lateFromMs, type RunningAttempt } f
 import { staleStatusOf } from "./status.ts";
 import { firstRunOf, summaryOf } from "./waits/state.ts";
 import { isInStepBackoff } from "./waits/step_backoff.ts";
-import { keySuffixOf, roundOf, stepKeysOf } from "./waits/step_keys.ts";
+import { jobKeyOf, keyPrefixOf, roundOf, stepKeysOf } from "./waits/step_keys.ts";
 import { largeInputChars } from "./value_limit.ts";
 import { traceparentOf } from "./job_trace.ts";
 
@@ -184,9 +184,9 @@ export function orderOf(
   if (job.checkpointNote !== undefined) order.checkpointNote = job.checkpointNote;
   const staleStatus = staleStatusOf(job);
   if (staleStatus !== undefined) Object.assign(order, staleStatus);
-  const keyPrefix = spec.incarnation === undefined ? id : `${id}#${spec.incarnation}`;
-  if (keyPrefix !== id || waits?.undoRounds || waits?.fromStep) {
-    order.idempotencyKey = keyPrefix + keySuffixOf(job);
+  const keyPrefix = keyPrefixOf(id, job);
+  if (keyPrefix !== id || waits?.undoRounds || waits?.fromStep || waits?.keptKey) {
+    order.idempotencyKey = jobKeyOf(id, job);
   }
   if (waits === undefined) return order;
   order.waitSummary = summaryOf(waits);

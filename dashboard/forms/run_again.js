@@ -24,7 +24,7 @@ export async function editAndRunAgain(id) {
   const error = completed ? null : job.error;
   const answer = await formDialog(`Run ${job.name} again`, {
     text: completed
-      ? `${id} has completed. It runs again from the start, and its result is replaced.`
+      ? `${id} has completed. It runs again from the start, with new idempotency keys, and its result is replaced.`
       : `${id} keeps its id, its log and its attempts.`,
     fields: [
       error && el("p", { class: "note bad" }, `${error.name}: ${error.message}`.slice(0, 500)),
@@ -33,7 +33,10 @@ export async function editAndRunAgain(id) {
         advice: 'Select "From the start" to run them again.',
       }),
       !completed &&
-      checkField("From the start:", "fromStart", { hint: "completed steps run again, too." }),
+      checkField("From the start:", "fromStart", {
+        hint:
+          "completed steps run again too, and all get new idempotency keys, so a payment is made again.",
+      }),
       !completed && job.flowId !== null && !job.upfront &&
       checkField("Resume the flow.", "resumeFlow", { hint: RESUME_HINT, omitted: true }),
     ],

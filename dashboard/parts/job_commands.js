@@ -179,7 +179,8 @@ async function change(job, load) {
     fields: [
       fieldRow(momentField("Due", "runAt", { required: true }), queueField(loadNames())),
       job.collected?.open ? el("p", { class: "note" }, OPEN_LIST) : await payloadField(job, {
-        advice: "To run them again, cancel the job and retry it from the start.",
+        advice:
+          "To run them again, cancel the job and retry it from the start, which gives all its work new idempotency keys.",
       }),
       optionFields(),
     ],

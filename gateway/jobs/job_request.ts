@@ -287,7 +287,9 @@ export interface SpecContext extends JobDefaults {
 
 /** What a retry may say beside a payload. */
 export const fromStart = z.boolean().optional().meta({
-  description: "Discards saved steps and the checkpoint. Required to rerun a completed job.",
+  description:
+    "Discards saved steps and the checkpoint, and gives the job, its steps and its children new " +
+    "idempotency keys, so their effects are repeated. Required to rerun a completed job.",
 });
 
 /** The field of a retry that accepts a held job's change. */

@@ -11,6 +11,7 @@ import { decodeSchedule, SCHEDULE_KIND } from "../../actors/schedule/codec.ts";
 import { jobsOf } from "../../actors/schedule/run/run.ts";
 import { decodeJob, JOB_KIND } from "../../actors/job/codec.ts";
 import { keepsSignals } from "../../actors/job/waits/key_signal_state.ts";
+import { hasKeptKeys } from "../../actors/job/waits/step_keys.ts";
 import { decodeWebhook, needsRound, WEBHOOK_KIND } from "../../actors/webhook/codec.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
 
@@ -84,6 +85,14 @@ export const FEATURES = {
         return finishedAtMs !== null && leftChildren !== undefined;
       },
       advice: "let those children and their undos end, or purge these jobs after the rollback",
+    },
+  },
+  keptKeys: {
+    title: "jobs that keep the idempotency keys of earlier child jobs, and would get new ones",
+    stored: {
+      kind: JOB_KIND,
+      preventsRollback: (snapshot) => hasKeptKeys(decodeJob(snapshot)),
+      advice: "let these jobs complete, or purge them",
     },
   },
   webhookRounds: {

@@ -125,7 +125,7 @@ Deno.test("later fan-outs run in full with a warning, unless their keys are inde
   for (const id of ["u", "v"]) await upload(id, { texts: ["a", "bC", "dE"] });
   const { ran, err } = await orrery(`retry u ${REPAIR}`);
   assert.equal(ran, "C,d,E,save");
-  assert.match(err, /run again with all their items: "embed"/);
+  assert.match(err, /all their items, and new idempotency keys: "embed"/);
   assert.equal((await orrery(`retry v ${REPAIR} --only-items`)).ran, "C,E,save");
 });
 
@@ -138,7 +138,7 @@ Deno.test("a repair builds on no undone step, and repeats those after the fan-ou
   assert.equal(await stateOf("late"), "completed");
 });
 
-Deno.test("a retry warns of an unfinished fan-out's failures only if it keeps them", async () => {
+Deno.test("a retry warns that it keeps an unfinished fan-out's failures, and after undos is refused", async () => {
   const { upload, orrery, client, pass } = uploads((ctx, item) =>
     item === "w" && ctx.waitFor("go")
   );
@@ -148,7 +148,8 @@ Deno.test("a retry warns of an unfinished fan-out's failures only if it keeps th
   await pass("1s");
   assert.match((await orrery("retry kept")).err, /stay failed/);
   const { err, ran } = await orrery("retry undone");
-  assert.deepEqual([err, ran], ["", "split,B"]);
+  assert.match(err, /take back what "embed.*fromStep: "split"/);
+  assert.equal(ran, "");
 });
 
 Deno.test("a child that can't be retried after its undos stays failed, and the advice cures it", async () => {

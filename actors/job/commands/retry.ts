@@ -84,7 +84,9 @@ export function newBudget(job: JobState): JobPatch {
 export function refusalOfRetry(job: JobState, { fromStart }: RetryWish): JobStep | undefined {
   const isOver = job.state === "failed" || job.state === "cancelled";
   if (!isOver && !(fromStart && job.state === "completed")) {
-    const hint = job.state === "completed" ? "; use fromStart: true to run it again" : "";
+    const hint = job.state === "completed"
+      ? "; use fromStart: true to run it again, with new idempotency keys"
+      : "";
     const why = `only a ${
       fromStart ? "finished" : "failed or cancelled"
     } job can be retried; this one is ${job.state}${hint}`;

@@ -30,6 +30,7 @@ import {
   NEW_WAITS_MAX,
   type NewWait,
   OUTCOMES_PER_PAGE,
+  waitId,
 } from "../attempt/waits.ts";
 import { draftsOfJob } from "../../deadline/job_drafts.ts";
 import { withoutExpiry } from "../commands/respec.ts";
@@ -75,7 +76,8 @@ export function beginChildren(
   const spec = specOfChild(child, { parent: { id: parentId, spec: job.spec }, nowMs });
   if (wait.kind === "call") {
     const own = wait.detached ? spec : { ...spec, isAttached: true } as const;
-    change.inserts.push(...draftsOfJob(own, { id: child.id, nowMs }));
+    const keys = change.waits.keptCalls?.[waitId(wait)]; // (waits.K2)
+    change.inserts.push(...draftsOfJob(own, { id: child.id, nowMs, keys }));
     return {
       child: child.id,
       detached: wait.detached || undefined,

@@ -213,7 +213,7 @@ function withStayingErrorLogged(step: JobStep, { error }: JobState, nowMs: numbe
   if (childId === undefined) return step;
   const line =
     `${new Date(nowMs).toISOString()} the child job ${childId} is not retried, because ` +
-    "the handler has dealt with its error. To run it again, retry this job with fromStart: true";
+    "the handler has dealt with its error. To run it again, retry this job with fromStart: true, which gives all its work new idempotency keys";
   const texts = [...step.carries?.lines?.texts ?? [], line];
   return { ...step, carries: { ...step.carries, lines: { stream: LOG_STREAM, texts } } };
 }

@@ -263,12 +263,27 @@ export interface UndoneHistory {
   readonly kept: string | undefined;
   /** An inner step, anywhere in the history, that its outer one has skipped when it resumed. */
   readonly skipped?: string | undefined;
+  /** The job's `keptCalls` in a retry. Absent: that is refused, or 0.10.0 or earlier has undone the steps. */
+  readonly calls?: KeptCalls | undefined;
 }
 
 /** A step whose idempotency key follows from the job's id and this suffix (step_keys.ts). */
 export interface KeySuffix extends StepUse {
   readonly suffix: string;
+  /** In place of the job's id, if the key is that of an earlier child. */
+  readonly prefix?: string | undefined;
 }
+
+/** The idempotency keys that a child passes on to the one that replaces it (waits.K2). */
+export interface KeptKeys {
+  /** Absent: it has run undos. */
+  readonly job?: string | undefined;
+  readonly steps?: readonly KeySuffix[];
+  readonly calls?: KeptCalls;
+}
+
+/** By the ids of the calls' waits. */
+export type KeptCalls = Readonly<Record<string, KeptKeys>>;
 
 /** One rerun from a step, as it was asked for. */
 export interface RerunRecord {
@@ -326,6 +341,10 @@ export interface JobWaits {
   /** If that was a rerun: the children from before it that stay, as in {@link OpenWait.child}. */
   readonly sparedChildren?: readonly ActorId[] | undefined;
   readonly stepKeys?: readonly KeySuffix[] | undefined;
+  /** The idempotency key of the child that it replaces. It has that until it is retried after undos. */
+  readonly keptKey?: string | undefined;
+  /** For the children of its calls that have begun again, or will. */
+  readonly keptCalls?: KeptCalls | undefined;
   readonly fromStep?: FromStep | undefined;
   /** The run to whose journal a rerun has begun to copy the history. */
   readonly copiedRun?: number | undefined;

@@ -156,7 +156,11 @@ export function titleOf({ name, outcome }: StepUndo): string {
   return `the ${outcome === undefined ? "step" : "call"} ${JSON.stringify(name)}`;
 }
 
-/** Why a finished job can't be retried other than from the start (waits.U3); null: it can. */
+/** What whoever is advised to retry from the start must know (waits.K1). */
+export const FROM_START_RISK =
+  "runs all of it again with new idempotency keys, so first take back what it has done or may have done";
+
+/** Why a finished job can't have a plain retry (waits.U3), and the way that repeats least; null: it can. */
 export function whyNoRetry(waits: JobWaits | undefined): string | null {
   if (waits?.undos === undefined) return null;
   const { undos, undone, keptChild, open } = waits;
@@ -166,13 +170,28 @@ export function whyNoRetry(waits: JobWaits | undefined): string | null {
     return `the inner step ${
       JSON.stringify(undone.skipped)
     } may belong to a step that was undone, ` +
-      "but a retry would not run it again. Retry the job with fromStart: true to run all of it again";
+      `but a retry would not run it again. A retry with fromStart: true ${FROM_START_RISK}`;
   }
+  const first = undos.find(({ superseded }) => !superseded) ?? undos[0]!;
+  const rerun = `retry it with fromStep: ${JSON.stringify(first.name)}` +
+    (first.turn > 1 ? ` and fromTurn: ${first.turn}` : "");
   const kept = undone?.kept ?? keptChild ?? open.find(hasDoneWork)?.name;
-  if (kept === undefined) return null;
-  return `${titleOf(undos[0]!)} was undone, but ${JSON.stringify(kept)} came ` +
-    "after it and was not, so a retry would build on an undone step. Retry the job with fromStart: " +
-    "true to run all of it again";
+  if (kept !== undefined) {
+    return `${titleOf(first)} was undone, but ${JSON.stringify(kept)} came after it and was not, ` +
+      "so a retry would build on an undone step. Finish the job's work by hand, or first take " +
+      `back what ${JSON.stringify(kept)} and any later work have done, and then ${rerun}. That ` +
+      "gives completed work and fan-outs new idempotency keys, while failed steps and calls keep theirs";
+  }
+  return undone !== undefined && undone.calls === undefined && hasUnfinishedCalls(waits)
+    ? "an earlier version has undone its steps, and has not noted the idempotency keys of its " +
+      `failed child jobs: ${rerun}, which keeps those`
+    : null;
+}
+
+function hasUnfinishedCalls(waits: JobWaits): boolean {
+  const { open, failedCalls = [], earlierFailedCalls = [], keyedFailedCalls = [] } = waits;
+  return [...open, ...failedCalls, ...earlierFailedCalls, ...keyedFailedCalls]
+    .some(({ child }) => child !== undefined);
 }
 
 /** Null: none of the undos has failed. */
@@ -180,7 +199,7 @@ export function whyUndoInDoubt(undos: readonly StepUndo[]): string | null {
   const failed = undos.find(({ state }) => state === "failed");
   if (failed === undefined) return null;
   return `${titleOf(failed)} could not be undone, so nobody knows whether it ` +
-    `still holds: first retry the job ${failed.jobId}, or retry this one with fromStart: true`;
+    `still holds: first retry the job ${failed.jobId}`;
 }
 
 /** Tells whether a child that was created at this time belongs to work that its parent has undone (waits.U3). */
@@ -209,7 +228,7 @@ function hasDoneWork({ detached, fanOut }: OpenWait): boolean {
   return completedItemsOf(fanOut) > 0;
 }
 
-/** What a retry changes in a job whose steps were undone: it gets new children and another idempotency key (waits.U3). */
+/** What a retry changes in a job whose steps were undone: it gets new children and another idempotency key (waits.U3, waits.K2). */
 export function afterUndo(job: JobState, nowMs: number): JobPatch {
   const { waits, error } = job;
   if (waits?.undos === undefined) {
@@ -236,6 +255,7 @@ export function afterUndo(job: JobState, nowMs: number): JobPatch {
       redoneAtMs: nowMs,
       sparedChildren: undefined,
       stepKeys: stepKeys.length === 0 ? undefined : stepKeys,
+      keptCalls: undone?.calls ?? waits.keptCalls,
       undos: undefined,
       undone: undefined,
       failedCalls: undefined,

@@ -3,40 +3,38 @@
  * @module
  */
 import type { ActorId } from "../../../runtime/ids.ts";
-import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
-import { ifReadable } from "../../../runtime/unreadable.ts";
 import { itemId } from "../submitting/child_ids.ts";
 import type { Submission } from "../submitting/submission.ts";
 import { isMarker, type StepTry, waitId } from "../attempt/waits.ts";
 import { callsToReplace } from "./failed_calls.ts";
-import {
-  decodeLine,
-  type HistoryLine,
-  stepStream,
-  withoutValues,
-} from "../attempt/step_journal.ts";
-import { readJournal } from "../attempt/journal_driver.ts";
+import type { HistoryLine } from "../attempt/step_journal.ts";
 import type { StepUse } from "../attempt/step_starts.ts";
 import type { KeptStep } from "../attempt/attempt.ts";
 import type { JobMessage } from "../messages.ts";
 import type { JobState } from "../state.ts";
 import {
+  childWaitsOf,
+  hasSucceeded,
+  type Histories,
+  linesOf,
+  readKeptCalls,
+  readKeptKeys,
+  readLines,
+} from "./kept_keys_driver.ts";
+import {
+  completedItemsOf,
   type EndedWait,
   type JobWaits,
+  type OpenWait,
   type StepUndo,
   type UndoLine,
   type UndoneHistory,
   undoStream,
 } from "./state.ts";
 
-interface Journals extends Pick<ActorSystem, "journal"> {
-  /** Undefined if there is no such job. */
-  job(id: ActorId): Promise<JobState | undefined>;
-}
-
 /** The message that begins `undo`; undefined: the job has changed, and that line is gone. */
 export async function readUndo(
-  system: Journals,
+  system: Histories,
   { id, job, undo }: { id: ActorId; job: JobState; undo: StepUndo },
 ): Promise<JobMessage | undefined> {
   const { run, waits } = job;
@@ -49,7 +47,7 @@ export async function readUndo(
 }
 
 async function readJob(
-  system: Journals,
+  system: Histories,
   { id, job, undo }: { id: ActorId; job: JobState; undo: StepUndo },
 ): Promise<Submission | undefined> {
   if (undo.job !== undefined) return undo.job;
@@ -70,52 +68,51 @@ async function readJob(
 
 /** A retry replaces the children that have not completed, so what these have done and not undone counts too. */
 async function readUndone(
-  system: Journals,
+  system: Histories,
   { id, job, waits }: { id: ActorId; job: JobState; waits: JobWaits },
 ): Promise<UndoneHistory> {
   const lines = await readLines(system, id, job.run);
   const history = undoneHistoryOf(lines, waits.undos ?? []);
   if (history.kept !== undefined) return history;
-  const failed = lines.flatMap((line) =>
-    "wait" in line && line.wait.error && history.waits.includes(waitId(line.wait)) ? line.wait : []
-  );
-  for (const wait of [...waits.open, ...callsToReplace(waits, job.error), ...failed]) {
-    const { child, name } = wait;
-    const items = "fanOut" in wait ? wait.fanOut?.active : undefined;
-    for (
-      const childId of child === undefined ? [] : items?.map((at) => itemId(child, at)) ?? [child]
-    ) {
-      if (await hasKeptWork(system, childId)) return { ...history, kept: name };
-    }
+  const again = new Set([
+    ...history.waits,
+    ...[...waits.open, ...callsToReplace(waits, job.error)].map(waitId),
+  ]);
+  for (const wait of childWaitsOf({ job, lines })) {
+    if (!again.has(waitId(wait)) || hasSucceeded(wait)) continue;
+    if (await leavesWork(system, wait)) return { ...history, kept: wait.name };
   }
-  return history;
+  return { ...history, calls: await readKeptCalls(system, { job, lines }, (id) => again.has(id)) };
 }
 
-async function hasKeptWork(system: Journals, id: ActorId): Promise<boolean> {
+/** For a wait that has not succeeded. Items pass on no keys, because a fan-out that begins again may have other items. */
+async function leavesWork(system: Histories, wait: OpenWait | EndedWait): Promise<boolean> {
+  const fanOut = "fanOut" in wait ? wait.fanOut : undefined;
+  if (fanOut === undefined) return await hasKeptWork(system, wait.child!);
+  if (fanOut.failed > 0 || completedItemsOf(fanOut) > 0) return true;
+  for (const id of fanOut.active.map((index) => itemId(wait.child!, index))) {
+    if ((await system.job(id))?.startedAtMs === null) continue;
+    const keys = await readKeptKeys(system, id);
+    if (keys === undefined || Object.keys(keys).length > 0) return true;
+    if (await hasKeptWork(system, id)) return true;
+  }
+  return false;
+}
+
+async function hasKeptWork(system: Histories, id: ActorId): Promise<boolean> {
   const job = await system.job(id);
   if (job === undefined) return false;
+  if (job.waits?.continuedAtMs !== undefined) return true;
   const lines = await readLines(system, id, job.run);
   const undos = job.waits?.undos?.filter(({ state }) => state === "completed") ?? [];
-  const isKept = (wait: EndedWait) => wait.child && !wait.error && !isUndoneBy(undos, wait);
-  return lines.some((line) => "wait" in line && isKept(line.wait)) ||
-    undoneHistoryOf(lines, undos, { isAfter: true }).kept !== undefined;
-}
-
-/** Without their results. */
-async function readLines(system: Journals, id: ActorId, run?: number): Promise<HistoryLine[]> {
-  const found: HistoryLine[] = [];
-  for await (const line of linesOf(system, { id, run, after: 0 })) found.push(withoutValues(line));
-  return found;
-}
-
-async function* linesOf(
-  system: Journals,
-  { id, run, after }: { id: ActorId; run: number | undefined; after: number },
-): AsyncGenerator<HistoryLine> {
-  for await (const { text } of readJournal(system, { id, stream: stepStream(run), after })) {
-    const line = ifReadable(() => decodeLine(text));
-    if (line !== undefined) yield line;
+  if (undoneHistoryOf(lines, undos, { isAfter: true }).kept !== undefined) return true;
+  for (const wait of childWaitsOf({ job, lines })) {
+    const isKept = "number" in wait && hasSucceeded(wait)
+      ? !isUndoneBy(undos, wait)
+      : await leavesWork(system, wait);
+    if (isKept) return true;
   }
+  return false;
 }
 
 function isUndoneBy(undos: readonly StepUndo[], { number }: EndedWait): boolean {

@@ -13,15 +13,18 @@ import { type CutHistory, hasTakenEffect, isDiscarded, outcomesOf, submittersOf 
 /** Different effects that are listed. Steps may be named after items, so there can be any number. */
 const EFFECTS_MAX = 100;
 
+const CALLED_AGAIN =
+  "is called again, with new idempotency keys unless it is a call that has not completed";
+
 const DESCRIPTIONS = {
   "step": "runs again, with a new idempotency key",
   "unfinished-step": "has not completed: it begins again, with the same idempotency key",
   "signal": "is given to the job again",
   "wait": "begins again, with its whole time",
   "renewed-wait": "gets its whole time again, so that it doesn't end before the work beside it",
-  "ended-child": "is called again; the old child job stays as it is",
-  "cancelled-child": "is called again; the old child job is cancelled",
-  "detached-child": "is called again; the old child job is detached, and goes on",
+  "ended-child": `${CALLED_AGAIN}; the old child job stays as it is`,
+  "cancelled-child": `${CALLED_AGAIN}; the old child job is cancelled`,
+  "detached-child": `${CALLED_AGAIN}; the old child job is detached, and goes on`,
   "retried-child": "stays; child jobs that the job's end has cancelled are retried",
   "undo":
     "is undone only if the job fails, and once for both runs if their undos' payloads are equal",

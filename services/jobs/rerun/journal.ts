@@ -86,7 +86,9 @@ export function pagesOf(lines: readonly Outline[]): Outline[][] {
 function decoded(text: string | undefined): HistoryLine {
   const line = text === undefined ? undefined : ifReadable(() => decodeLine(text));
   if (line !== undefined) return line;
-  throw new Obstacle("a part of the job's history is lost or unreadable: retry it from the start");
+  throw new Obstacle(
+    "a part of the job's history is lost or unreadable: retry it from the start, which gives it new idempotency keys",
+  );
 }
 
 function withResult(line: Outline, result: string): Outline {

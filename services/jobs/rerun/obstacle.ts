@@ -4,6 +4,7 @@
  */
 import { refusalOfRetry } from "../../../actors/job/commands/retry.ts";
 import type { JobState, JobStateName } from "../../../actors/job/state.ts";
+import { FROM_START_RISK } from "../../../actors/job/waits/undo.ts";
 import type { Needless, Unmet } from "../requests.ts";
 
 export class Obstacle extends Error {
@@ -31,5 +32,5 @@ export class TemporaryObstacle extends Obstacle {
 export function otherRetry(job: JobState): string {
   if (refusalOfRetry(job, {}) === undefined) return "retry it without a step";
   const when = refusalOfRetry(job, { fromStart: true }) === undefined ? "" : " when it has ended";
-  return `retry it with fromStart: true${when}, which runs all of it again`;
+  return `retry it with fromStart: true${when}, which ${FROM_START_RISK}`;
 }

@@ -27,6 +27,7 @@ import {
   firstRunOf,
   type FromStep,
   type JobWaits,
+  type KeptCalls,
   type KeySuffix,
   nextRunOf,
   NO_WAITS,
@@ -69,6 +70,7 @@ export interface CutHistory {
   readonly undos: readonly StepUndo[];
   readonly earlierJobs: readonly KnownJob[];
   readonly cut: Cut;
+  readonly keptCalls: KeptCalls;
   /** The timers that get their time again, by their ids. */
   readonly renewed: ReadonlyMap<string, OpenWait>;
   /** The fan-outs that run their failed items again, by their ids. The cut discards their outcomes. */
@@ -148,6 +150,7 @@ export function planOf(history: CutHistory, rerun: RerunRecord): Plan {
     }),
     ...(repaired.length > 0 && { itemPages: withRepairPages(before, repaired) }),
     stepKeys: orAbsent(stepKeysOf(history)),
+    keptCalls: Object.keys(history.keptCalls).length > 0 ? history.keptCalls : undefined,
     fromStep: fromStepOf(history),
     reruns: [...before.reruns ?? [], rerun].slice(-RERUNS_KEPT_MAX),
   };

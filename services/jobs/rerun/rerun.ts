@@ -11,6 +11,7 @@ import { decodeJob, JOB_KIND } from "../../../actors/job/codec.ts";
 import type { AwaitedParents, JobMessage } from "../../../actors/job/messages.ts";
 import { isOwn, ownJob } from "../../../actors/job/ownership.ts";
 import type { JobState } from "../../../actors/job/state.ts";
+import { readKeptCalls } from "../../../actors/job/waits/kept_keys_driver.ts";
 import { attachedChildrenOf } from "../../../actors/job/waits/outbox.ts";
 import { isUndoing, type JobWaits, NO_WAITS } from "../../../actors/job/waits/state.ts";
 import { whyUndoInDoubt } from "../../../actors/job/waits/undo.ts";
@@ -177,7 +178,26 @@ export async function readRerun(
     for (const { id } of onlyFailed ? repairableOf(entries, cut, wish) : []) {
       repairs.set(id, await readRepair(system, { ...subject, nowMs }, failed.get(id)!));
     }
-    const history = { job, wish, lines, entries, undos, earlierJobs, cut, renewed, repairs };
+    const keptCalls = await readKeptCalls(
+      {
+        journal: (query) => system.journal(query),
+        job: async (child) => ownJob((await system.readAll([child]))[0], {}),
+      },
+      { job, lines },
+      (wait) => !cut.kept.has(wait),
+    );
+    const history = {
+      job,
+      wish,
+      lines,
+      entries,
+      undos,
+      earlierJobs,
+      cut,
+      keptCalls,
+      renewed,
+      repairs,
+    };
     const plan = planOf(history, { step, turn, id: wish.id, onlyFailed, atMs: nowMs });
     return { plan, effects: effectsOf(id, history), warnings: warningsOf(history, plan) };
   } catch (error) {

@@ -66,7 +66,7 @@ function repairWarningsOf({ entries, cut, repairs }: CutHistory): string[] {
   return [
     refused &&
     `some items of these fan-outs stay failed, because their child jobs have run undos: ${refused}. ` +
-      "Retry those jobs with fromStart (--from-start), and then repair the fan-out",
+      "Retry each of those jobs by itself, whose refusal says how, and then repair the fan-out",
     deleted &&
     `some items of these fan-outs run again from their start, because their child jobs are deleted: ${deleted}. ` +
       "That repeats their completed steps, even if such a job was retried with success before its deletion",
@@ -89,7 +89,8 @@ function repairWarningsOf({ entries, cut, repairs }: CutHistory): string[] {
     `these fan-outs keep the maxFailures with which they began: ${limited}. ` +
       "Items that fail again count too, so they may stop again. To get past items that always fail, " +
       "let their handler return for them, or rerun all items with a higher maxFailures, without onlyFailed (--only-failed)",
-    whole && `these fan-outs began later, so they run again with all their items: ${whole}`,
+    whole &&
+    `these fan-outs began later, so they run again with all their items, and new idempotency keys: ${whole}`,
   ];
 }
 

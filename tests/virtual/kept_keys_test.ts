@@ -1,0 +1,102 @@
+/** An effect whose outcome is unknown keeps its idempotency key, also if a new child job makes it (waits.K2). */
+import assert from "node:assert/strict";
+import type { HandlerContext } from "../../mod.ts";
+import { rerunNode } from "../support/rerun_node.ts";
+
+type Middle = (ctx: HandlerContext, invoice: unknown) => Promise<unknown>;
+
+/** `main` makes an invoice, which it can undo, and then does `middle`. Charges time out after they have taken effect. */
+function billing(middle: Middle) {
+  const terms = { failures: 1 };
+  const charges = new Map<string, unknown[]>();
+  const charge = (key: string, invoice: unknown) => {
+    charges.getOrInsert(key, []).push(invoice);
+    if (terms.failures-- > 0) throw Object.assign(new Error("timeout"), { retryable: false });
+  };
+  const node = rerunNode({}, ({ step }) => ({
+    main: async (ctx) => await middle(ctx, await step(ctx, "invoice", { undo: "undo" })),
+    charge: (ctx, invoice) => charge(ctx.idempotencyKey, invoice),
+    pay: (ctx, invoice) => ctx.step("pay", () => charge(ctx.currentStep().idempotencyKey, invoice)),
+    relay: (ctx, invoice) => ctx.call("pay", invoice),
+    async reserving(ctx, invoice) {
+      await step(ctx, "reserve", { undo: "undo" });
+      await ctx.step("pay", () => charge(ctx.currentStep().idempotencyKey, invoice));
+    },
+    async mailing(ctx, invoice) {
+      await step(ctx, "mail");
+      await ctx.call("pay", invoice);
+    },
+    relayMailing: (ctx, invoice) => ctx.call("mailing", invoice),
+    pdf: (ctx) => step(ctx, "pdf"),
+  }));
+  return { ...node, terms, charged: () => [...charges.values()] };
+}
+
+for (const child of ["charge", "pay", "relay", "reserving"]) {
+  Deno.test(`the failed child "${child}" keeps its key through retries after undos, and gets the new payload`, async () => {
+    const { start, pass, terms, charged, keys } = billing((ctx, id) => ctx.call(child, id));
+    terms.failures = 2;
+    const job = await start();
+    for (const _ of [1, 2]) await job.retry().then(() => pass("1s"));
+    assert.equal((await job.get()).state, "completed");
+    assert.deepEqual(charged(), [["invoice 1", "invoice 2", "invoice 3"]]);
+    assert.equal(keys.count("invoice"), 3);
+    assert.equal(keys.count("reserve"), child === "reserving" ? 3 : 0);
+  });
+}
+
+Deno.test("a child that completed with a kept key, and was undone, gets a new one", async () => {
+  const { start, pass, terms, charged } = billing(async (ctx, id) => {
+    await ctx.call("charge", id, { undo: "undo" });
+    if (id === "invoice 2") throw Object.assign(new Error("late"), { retryable: false });
+  });
+  const job = await start();
+  for (const _ of [1, 2]) await job.retry().then(() => pass("1s"));
+  assert.deepEqual(charged(), [["invoice 1", "invoice 2"], ["invoice 3"]]);
+  terms.failures = 0;
+  await job.retry({ fromStart: true }).then(() => pass("1s"));
+  assert.equal(charged().length, 3);
+});
+
+Deno.test("a child that was deleted before its parent's retry keeps its key", async () => {
+  const { start, pass, charged } = billing((ctx, id) =>
+    ctx.call("pay", id, { retention: { failed: "1m" } })
+  );
+  const job = await start();
+  await pass("10m");
+  await job.retry().then(() => pass("1s"));
+  assert.deepEqual(charged(), [["invoice 1", "invoice 2"]]);
+});
+
+Deno.test("the rerun that a refusal advises keeps the key of the failed child", async () => {
+  const { start, rerun, charged } = billing(async (ctx, id) => {
+    await ctx.call("pdf", id);
+    await ctx.call("charge", id);
+  });
+  const job = await start();
+  const { message } = await job.retry().then(() => assert.fail(), (error: Error) => error);
+  assert.match(message, /take back what "pdf".*new idempotency keys/);
+  assert.doesNotMatch(message, /fromStart/);
+  await rerun(job, /fromStep: "(\w+)"/.exec(message)![1]!);
+  assert.equal((await job.get()).state, "completed");
+  assert.deepEqual(charged(), [["invoice 1", "invoice 2"]]);
+});
+
+Deno.test("in a rerun, only the completed steps of a failed child get new keys", async () => {
+  const { start, rerun, charged, keys } = billing((ctx, id) => ctx.call("relayMailing", id));
+  const job = await start();
+  await assert.rejects(job.retry(), /take back what "relayMailing"/);
+  await rerun(job, "invoice");
+  assert.deepEqual([keys.count("mail"), charged()], [2, [["invoice 1", "invoice 2"]]]);
+});
+
+Deno.test("a retry after undos is refused if an item of a fan-out may have had an effect", async () => {
+  const { start, pass } = billing((ctx, id) =>
+    ctx.callEach("charge", [id, id], { concurrency: 1, delay: "1m" })
+  );
+  const job = await start();
+  await job.cancel().then(() => pass("1s"));
+  await job.retry().then(() => pass("90s"));
+  await job.cancel().then(() => pass("1s"));
+  await assert.rejects(job.retry(), /take back what "charge"/);
+});
