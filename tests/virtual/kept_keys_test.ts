@@ -3,10 +3,12 @@ import assert from "node:assert/strict";
 import type { HandlerContext } from "../../mod.ts";
 import { rerunNode } from "../support/rerun_node.ts";
 
+const decline = () => Promise.reject(Object.assign(new Error("declined"), { retryable: false }));
+
 type Middle = (ctx: HandlerContext, invoice: unknown) => Promise<unknown>;
 
 /** `main` makes an invoice, which it can undo, and then does `middle`. Charges time out after they have taken effect. */
-function billing(middle: Middle) {
+function billing(middle: Middle, before?: (ctx: HandlerContext) => unknown) {
   const terms = { failures: 1 };
   const charges = new Map<string, unknown[]>();
   const charge = (key: string, invoice: unknown) => {
@@ -14,7 +16,10 @@ function billing(middle: Middle) {
     if (terms.failures-- > 0) throw Object.assign(new Error("timeout"), { retryable: false });
   };
   const node = rerunNode({}, ({ step }) => ({
-    main: async (ctx) => await middle(ctx, await step(ctx, "invoice", { undo: "undo" })),
+    async main(ctx) {
+      await before?.(ctx);
+      await middle(ctx, await step(ctx, "invoice", { undo: "undo" }));
+    },
     charge: (ctx, invoice) => charge(ctx.idempotencyKey, invoice),
     pay: (ctx, invoice) => ctx.step("pay", () => charge(ctx.currentStep().idempotencyKey, invoice)),
     relay: (ctx, invoice) => ctx.call("pay", invoice),
@@ -27,6 +32,7 @@ function billing(middle: Middle) {
       await ctx.call("pay", invoice);
     },
     relayMailing: (ctx, invoice) => ctx.call("mailing", invoice),
+    declined: (ctx) => step(ctx, "declined", { work: decline }),
     pdf: (ctx) => step(ctx, "pdf"),
   }));
   return { ...node, terms, charged: () => [...charges.values()] };
@@ -100,3 +106,34 @@ Deno.test("a retry after undos is refused if an item of a fan-out may have had a
   await job.cancel().then(() => pass("1s"));
   await assert.rejects(job.retry(), /take back what "charge"/);
 });
+
+Deno.test("a retry after undos doesn't repeat a child whose error was handled before the undone step", async () => {
+  const { start, pass, done } = billing(
+    (ctx, id) => ctx.step("tax", () => id === "invoice 1" && decline()),
+    (ctx) => ctx.call("declined").catch(() => {}),
+  );
+  const job = await start();
+  await job.retry().then(() => pass("1s"));
+  assert.deepEqual(done, ["declined", "invoice", "undo invoice 1", "invoice"]);
+  assert.equal((await job.get()).state, "completed");
+});
+
+for (const first of ["call", "step"]) {
+  Deno.test(`a retry after undos comes to the fallback of a failed ${first}, which may have had its effect`, async () => {
+    let steps = 0;
+    const { start, pass, done, charged } = billing(async (ctx, id) => {
+      try {
+        await (first === "call"
+          ? ctx.call("declined", id, { name: "card" })
+          : ctx.step("card", () => decline().finally(() => steps++)));
+      } catch {
+        await ctx.call("charge", id);
+      }
+    });
+    const job = await start();
+    await job.retry().then(() => pass("1s"));
+    assert.equal((await job.get()).state, "completed");
+    assert.equal(steps + done.filter((one) => one === "declined").length, 1);
+    assert.deepEqual(charged(), [["invoice 1", "invoice 2"]]);
+  });
+}

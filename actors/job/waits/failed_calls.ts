@@ -24,14 +24,6 @@ export function afterNewWaits(waits: JobWaits, added: readonly OpenWait[]): Part
   };
 }
 
-/** Those that get new children in a retry after an undo, wherever they are in the history. */
-export function callsToReplace(
-  { failedCalls = [], keyedFailedCalls = [] }: JobWaits,
-  error: ErrorReport | null,
-): OpenWait[] {
-  return [...failedCalls, ...keyedFailedCalls.filter(({ child }) => child === childIdIn(error))];
-}
-
 /** The calls for which the job has failed, or is held instead: the one whose error it has, and those that failed alongside. Its retry runs them again. */
 export function causesOf(job: JobState): readonly OpenWait[] {
   const { waits, error } = job;

@@ -11,6 +11,7 @@
  * rest. waits.U2. Until all have ended, the job is kept, can't be retried, and its parent isn't told of its end.
  * waits.U3. A retry runs every undone step again, and is refused if it would pass over work that came after one.
  * waits.U4. The undo of a dropped result counts only until its step has a later one.
+ * waits.U5. It keeps an error on whose handling work may be built that has not succeeded, and so comes to that work again.
  * Not here: reading the journals (undo_driver.ts).
  * @module
  */
@@ -22,7 +23,7 @@ import { specOfChild } from "../submitting/submission_drafts.ts";
 import { briefError } from "../attempt/error.ts";
 import { isToRerun, type RerunTry, type StepTry, waitId } from "../attempt/waits.ts";
 import type { StepUse } from "../attempt/step_starts.ts";
-import { callsToReplace } from "./failed_calls.ts";
+import { causesOf } from "./failed_calls.ts";
 import { presentKeysOf, useKeyOf } from "./step_keys.ts";
 import { draftsOfJob } from "../../deadline/job_drafts.ts";
 import type { JobMessage } from "../messages.ts";
@@ -230,13 +231,13 @@ function hasDoneWork({ detached, fanOut }: OpenWait): boolean {
 
 /** What a retry changes in a job whose steps were undone: it gets new children and another idempotency key (waits.U3, waits.K2). */
 export function afterUndo(job: JobState, nowMs: number): JobPatch {
-  const { waits, error } = job;
+  const { waits } = job;
   if (waits?.undos === undefined) {
     if (!waits?.open.some(({ cancelled }) => cancelled)) return {};
     return { waits: { ...waits, open: waits.open.map(({ cancelled: _, ...wait }) => wait) } };
   }
   const { undos, undone, rerun = [], dropped = [], undoRounds = 0 } = waits;
-  const failedCalls = callsToReplace(waits, error);
+  const failedCalls = causesOf(job);
   const isStored = (step: StepTry) => undone === undefined || isToRerun(undone.steps, step);
   const steps = [
     ...rerun,

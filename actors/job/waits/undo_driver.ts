@@ -6,7 +6,8 @@ import type { ActorId } from "../../../runtime/ids.ts";
 import { itemId } from "../submitting/child_ids.ts";
 import type { Submission } from "../submitting/submission.ts";
 import { isMarker, type StepTry, waitId } from "../attempt/waits.ts";
-import { callsToReplace } from "./failed_calls.ts";
+import { keyOf } from "../attempt/keys.ts";
+import { causesOf } from "./failed_calls.ts";
 import type { HistoryLine } from "../attempt/step_journal.ts";
 import type { StepUse } from "../attempt/step_starts.ts";
 import type { KeptStep } from "../attempt/attempt.ts";
@@ -16,6 +17,7 @@ import {
   childWaitsOf,
   hasSucceeded,
   type Histories,
+  type History,
   linesOf,
   readKeptCalls,
   readKeptKeys,
@@ -76,13 +78,57 @@ async function readUndone(
   if (history.kept !== undefined) return history;
   const again = new Set([
     ...history.waits,
-    ...[...waits.open, ...callsToReplace(waits, job.error)].map(waitId),
+    ...[...waits.open, ...causesOf(job)].map(waitId),
   ]);
   for (const wait of childWaitsOf({ job, lines })) {
     if (!again.has(waitId(wait)) || hasSucceeded(wait)) continue;
     if (await leavesWork(system, wait)) return { ...history, kept: wait.name };
   }
-  return { ...history, calls: await readKeptCalls(system, { job, lines }, (id) => again.has(id)) };
+  const handled = handledErrorsOf({ job, lines }); // (waits.U5)
+  const staying = new Set(history.failed?.map(stepIdOf)).intersection(handled);
+  return {
+    ...history,
+    steps: history.steps.filter(([name, turn]) => !staying.has(stepIdOf({ name, turn }))),
+    waits: history.waits.filter((id) => !handled.has(id)),
+    calls: await readKeptCalls(system, { job, lines }, (id) => again.has(id) && !handled.has(id)),
+  };
+}
+
+/**
+ * The ids of the failed steps and calls that the job has not failed for, and after whose errors it began a step or child
+ * that has not succeeded. If one of them succeeded in a retry, it could repeat the effect of that fallback.
+ */
+function handledErrorsOf({ job, lines }: History): ReadonlySet<string> {
+  const last = new Map(lines.map((line, at) => {
+    if ("wait" in line) {
+      const { name, after, child, error } = line.wait;
+      return [waitId(line.wait), { at, name, after, hasFailed: Boolean(child && error) }];
+    }
+    const [name, , turn = 1, effects] = line.step;
+    const step = { at, name, after: effects?.after, hasFailed: effects?.error !== undefined };
+    return [stepIdOf({ name, turn }), step];
+  }));
+  const failed = [...last].filter(([, { hasFailed }]) => hasFailed);
+  const inDoubt = [
+    ...failed.map(([, one]) => one),
+    ...job.begun ?? [],
+    ...job.waits!.open.filter(({ child }) => child !== undefined),
+  ];
+  // The items of a loop are no fallbacks for each other.
+  const areItems = (one?: string, other?: string) => one && other && one !== other;
+  const handled = new Set(
+    failed.filter(([, { at, name }]) =>
+      inDoubt.some((later) =>
+        (last.get(later.after ?? "")?.at ?? -1) >= at && !areItems(keyOf(name), keyOf(later.name))
+      )
+    ).map(([id]) => id),
+  );
+  for (const wait of [...causesOf(job), ...job.waits!.open]) handled.delete(waitId(wait));
+  return handled;
+}
+
+function stepIdOf({ name, turn }: StepUse): string {
+  return waitId({ kind: "step", name, turn });
 }
 
 /** For a wait that has not succeeded. Items pass on no keys, because a fan-out that begins again may have other items. */
