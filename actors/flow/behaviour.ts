@@ -24,7 +24,7 @@ import {
 } from "./codec.ts";
 import { forget } from "./forget.ts";
 import type { FlowEffect, FlowMessage, FlowReply } from "./messages.ts";
-import { whyForgotten, whyNoResume } from "./resume.ts";
+import { COMPENSATED, isCompensated, whyForgotten, whyNoResume } from "./resume.ts";
 import { withScheduleDuties } from "./scheduled.ts";
 import { FLOW_STATES, type FlowState, hasEnded } from "./state.ts";
 import { type FlowStep, FlowTransition } from "./transition.ts";
@@ -95,6 +95,13 @@ function receive(
     case "resume": {
       const why = whyNoResume(flow);
       if (why !== null) return refused(flow, why);
+      const hasCompensation = ({ id }: { readonly id: string }) => {
+        const node = flow.graph.placeOf(id.slice(id.indexOf("/") + 1));
+        return node !== undefined && isCompensated(flow, node);
+      };
+      if (message.unlessCompensated && message.jobs.some(hasCompensation)) {
+        return refused(flow, COMPENSATED);
+      }
       turn.resume(message.jobs, message.by);
       turn.advance();
       return turn.step();

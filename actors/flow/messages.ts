@@ -39,7 +39,13 @@ export type FlowMessage =
   /** A user runs the jobs again that did not complete. */
   | { readonly kind: "retry"; readonly by?: string }
   /** A user lets it go on from these failed jobs, also while others run. */
-  | { readonly kind: "resume"; readonly jobs: readonly JobToResume[]; readonly by?: string }
+  | {
+    readonly kind: "resume";
+    readonly jobs: readonly JobToResume[];
+    readonly by?: string;
+    /** It refuses if it has started a compensation for one of them. */
+    readonly unlessCompensated?: true;
+  }
   /** All jobs of an upfront flow exist, except those whose ids others have taken. */
   | { readonly kind: "made"; readonly taken: readonly number[] }
   /** A user frees the job `jobId` of an upfront flow from this parent. */

@@ -42,6 +42,23 @@ export function aftermathOf({ graph, nodes }: FlowState, failed: readonly number
   return { reopened, started };
 }
 
+/** Why a flow goes on from a job only if a user insists. */
+export const COMPENSATED =
+  "a compensation for this job has started, so the flow would go on with work that was taken " +
+  "back. Submit a new flow instead, and dismiss this failure. Only if you have reversed the " +
+  "compensation, or it does no harm, retry with resumeFlow: true (--resume-flow)";
+
+/** Tells whether a compensation has started for the failure of this node, or of one that would run again with it. */
+export function isCompensated(flow: FlowState, node: number): boolean {
+  const { graph, nodes } = flow;
+  return [node, ...aftermathOf(flow, [node]).reopened].some((one) =>
+    "fxs".includes(nodes[one]!) &&
+    graph.childrenOf(one).some(({ child, policy }) =>
+      policy === "compensate" && "orcfx".includes(nodes[child]!)
+    )
+  );
+}
+
 /** How a node depends on those above it. */
 export interface Dependence {
   /** One of its parents runs or waits again, or has ended so that the node is skipped. */

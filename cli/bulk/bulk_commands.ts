@@ -103,7 +103,7 @@ function onMany(own: JobCommand, summary: string): RequestCommand {
       ...["state", ...FILTER, "ids", "all"] as const,
       ...optionsOf(own),
       ...(own === "dismiss" ? ["undo"] as const : []),
-      ...(own === "retry" ? ["from-start", "keep-time"] as const : []),
+      ...(own === "retry" ? ["from-start"] as const : []),
       ...["limit", "cursor"] as const,
     ],
     meanings: {
@@ -120,7 +120,6 @@ function onMany(own: JobCommand, summary: string): RequestCommand {
         ? [
           "retry-all --name order --from-step tax --step-before 2027-01-11T09:00:00Z",
           "retry-all --all --from-step tax --step-after 2027-01-04T09:00:00Z --step-before 2027-01-11T09:00:00Z",
-          "retry-all --state failed --resume-flow",
         ]
         : []),
     ],
@@ -136,7 +135,6 @@ function onMany(own: JobCommand, summary: string): RequestCommand {
         ids,
         all,
         fromStart,
-        keepTime: values["keep-time"],
         cursor,
         limit,
       });

@@ -14,14 +14,12 @@ export const RETRY_COMMAND: RequestCommand = {
     "from-start",
     "accept-change",
     "resume-flow",
-    "keep-time",
     ...RERUN,
     "dry-run",
   ],
   meanings: { payload: "replace the payload; JSON, @FILE or -" },
   examples: [
     "retry order-7",
-    "retry order-7/ship --resume-flow",
     "retry order-7 --accept-change",
     "retry order-7 --from-step tax --dry-run",
     "retry upload-7 --from-step embed --only-failed",
@@ -29,9 +27,8 @@ export const RETRY_COMMAND: RequestCommand = {
   ],
   request: ([id = ""], values, readText) => {
     const { payload, "from-start": fromStart, "accept-change": acceptChange } = values;
-    const { "resume-flow": resumeFlow, "keep-time": keepTime } = values;
     const terms = {
-      ...given({ fromStart, acceptChange, resumeFlow, keepTime }),
+      ...given({ fromStart, acceptChange, resumeFlow: values["resume-flow"] }),
       ...rerunOf(values),
     };
     if (values["dry-run"]) {

@@ -28,8 +28,11 @@ export const RERUN_CHOICES = /** @type {const} */ ({
 export async function rerunFrom(id, { name, turn, onlyFailed }, load) {
   // Without an id, the dry run would leave out a job that was rerun before.
   const from = { fromStep: name, fromTurn: turn, onlyFailed, rerunId: `page ${Date.now()}` };
-  const answer = await post("/jobs/retry", { ids: [id], dryRun: true, ...from })
-    .catch((error) => toast(error.message, "bad"));
+  const request = { ids: [id], ...from };
+  const plain = await dryRun(request);
+  // It is refused unless the user ticks the box, and the preview shows what happens then.
+  const insisting = plain?.flowJobs ? { ...request, resumeFlow: true } : undefined;
+  const answer = insisting ? await dryRun(insisting) : plain;
   if (answer === undefined) return;
   const step = `"${name}"${turn > 1 ? ` #${turn}` : ""}`;
   const effects = answer.preview?.rerun ?? [];
@@ -39,7 +42,7 @@ export async function rerunFrom(id, { name, turn, onlyFailed }, load) {
     return void await ask(`This job can't be rerun from ${step}`, { text, cancel: null });
   }
   const resume = el("input", { type: "checkbox" });
-  const preview = new Preview({ ids: [id], ...from }, answer);
+  const preview = new Preview(insisting ?? request, answer);
   const hasSkipped = effects.some(({ effect }) => effect === "skipped-item");
   const items = hasSkipped ? "failed and skipped items" : "failed items";
   const title = onlyFailed ? `Retry the ${items} of ${step}?` : `Rerun this job from ${step}?`;
@@ -50,7 +53,7 @@ export async function rerunFrom(id, { name, turn, onlyFailed }, load) {
     fields: [
       preview.node,
       ...name.includes(" [key ") ? [preview.choice("onlyItems")] : [],
-      ...answer.flowJobs ? [resumeChoice(resume)] : [],
+      ...insisting ? [resumeChoice(resume)] : [],
     ],
     confirm: onlyFailed ? "Retry the items" : "Rerun the job",
     kind: "danger",
@@ -64,6 +67,12 @@ export async function rerunFrom(id, { name, turn, onlyFailed }, load) {
     }
   };
   await act(rerun, `The job runs again from ${step}`, load);
+}
+
+/** @param {api.JobRetryAction} request */
+function dryRun(request) {
+  return post("/jobs/retry", { ...request, dryRun: true })
+    .catch((error) => toast(error.message, "bad"));
 }
 
 /** What the dry run says, with the options that are ticked. */

@@ -38,7 +38,10 @@ export async function editAndRunAgain(id) {
           "completed steps run again too, and all get new idempotency keys, so a payment is made again.",
       }),
       !completed && job.flowId !== null && !job.upfront &&
-      checkField("Resume the flow.", "resumeFlow", { hint: RESUME_HINT, omitted: true }),
+      checkField("Resume the flow despite a compensation.", "resumeFlow", {
+        hint: RESUME_HINT,
+        omitted: true,
+      }),
     ],
     value: { payload: job.payload, fromStart: completed },
     confirm: "Run it again",

@@ -29,14 +29,16 @@ export function descendantsChoice(box) {
 }
 
 export const RESUME_HINT =
-  "Otherwise a flow won't go on, and its later jobs stay skipped. Compensations are not taken back.";
+  "Only if you have reversed the compensation, or it does no harm. It is not taken back.";
 
 /**
  * @param {HTMLInputElement} box
  * @param {number} jobs how many have such a flow
  */
 export function resumeChoice(box, jobs = 1) {
-  const label = jobs > 1 ? `Resume the flows of ${many(jobs, "job")}.` : "Resume the flow.";
+  const label = `Resume ${
+    jobs > 1 ? `the flows of ${many(jobs, "job")}` : "the flow"
+  } despite a compensation.`;
   const choice = el(
     "label",
     { class: "choice" },

@@ -108,7 +108,7 @@ function actionRoute(command: Command, clock: Clock): Route {
         limit,
         ...given({ ids, fromStart, acceptChange, resumesFlow, descendants, dryRun, cursor }),
         ...(wish && { fromStep: { ...wish, ...given({ period }), isOneOfMany: true } }),
-        ...given({ asOfMs: body.asOf, spreadMs: body.spread, keepsTime: body.keepTime }),
+        ...given({ asOfMs: body.asOf, spreadMs: body.spread }),
       });
       noteForAudit(raw, { matched: result.matched, done: result.done, ids: first });
       if (result.descendants) noteForAudit(raw, { descendants: result.descendants.total });

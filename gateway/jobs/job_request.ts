@@ -298,16 +298,20 @@ export const acceptChange = z.boolean().optional().meta({
     "Lets a held job go on with its new code, despite the change in `error.details.change`.",
 });
 
-/** The field of a retry that lets the job's flow go on. */
-export const resumeFlow = z.boolean().optional().meta({
-  description:
-    "Lets the flow of a failed job go on from it, also if the job was already retried without this.",
+/** The field of a retry that insists on resuming the job's flow. */
+export const resumeFlow = z.boolean().refine(
+  Boolean,
+  "a retry always resumes the job's flow: leave this out, or submit a new job to run it alone",
+).optional().meta({
+  description: "Resumes the job's flow even after a compensation has started. If the flow " +
+    "can't go on, the job isn't retried either. It can't be `false`.",
 });
 
-/** The field of a retry that doesn't start a job early. */
-export const keepTime = z.boolean().optional().meta({
-  description: "Jobs that were cancelled before they were due wait for their time.",
-});
+/** Clients of 0.10.0 send it. */
+export const keepTime = z.boolean().refine(
+  Boolean,
+  "a retry always keeps a time that is still ahead: leave this out, and run the job after its retry",
+).optional().meta({ deprecated: true, description: "Has no effect, and can't be `false`." });
 
 /** The body of `POST /job/{id}/retry`, which may do without one. */
 export const retryRequestSchema = z.strictObject({

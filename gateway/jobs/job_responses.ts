@@ -181,7 +181,7 @@ export const actionResponseSchema = z.strictObject({
   }),
   flowJobs: z.int().optional().meta({
     description:
-      "Of a retry: how many of its jobs have a flow that goes on only with `resumeFlow`.",
+      "Of a retry: how many of its jobs have a flow that goes on only with `resumeFlow`. With that field, all whose flows go on.",
   }),
   descendants: z.strictObject({
     total: z.int().meta({ description: "How many were deleted, or in a dry run, would be." }),

@@ -164,11 +164,7 @@ function retryRoute(clock: Clock, valueBytesMax: number): Route {
       const edit = retryOptions(body, valueBytesMax);
       if (edit instanceof Problem) return edit;
       if (edit.fromStep) noteForAudit(raw, { fromStep: edit.fromStep.step });
-      const terms = {
-        ...edit,
-        ...(body.resumeFlow && { resumesFlow: true }),
-        ...given({ keepsTime: body.keepTime }),
-      };
+      const terms = { ...edit, ...(body.resumeFlow && { resumesFlow: true }) };
       const outcome = await jobs.command(id, "retry", terms);
       return commandResult(outcome, { id, nowMs: clock.wallMs() });
     },

@@ -236,9 +236,9 @@ func TestRetryLogsItsWarningsAndCanResumeAFlow(t *testing.T) {
 	client, api := scripted(`200 {"id":"f/a","warnings":["the flow f won't go on"]}`, `200 {"id":"f/a"}`)
 	job := JobType[any, any]{Name: "a"}.Job(client, "f/a")
 	must(job.Retry(t.Context()))
-	must(job.RetryWith(t.Context(), RetryOptions{ResumeFlow: true, KeepTime: true}))
+	must(job.RetryWith(t.Context(), RetryOptions{ResumeFlow: true}))
 	equal(t, strings.Count(logged.String(), "was retried, but the flow f won't go on"), 1)
-	equal(t, strings.TrimSpace(api.bodies[1]), `{"resumeFlow":true,"keepTime":true}`)
+	equal(t, strings.TrimSpace(api.bodies[1]), `{"resumeFlow":true}`)
 }
 
 func TestADependencyOfAFlowHasItsOwnPolicy(t *testing.T) {

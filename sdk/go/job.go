@@ -305,10 +305,8 @@ type RetryOptions struct {
 	// OnlyFailed runs only the failed items of the fan-out FromStep again.
 	OnlyFailed bool `json:"onlyFailed,omitempty"`
 
-	// ResumeFlow lets the flow of a failed job go on from it.
+	// ResumeFlow lets the job's flow go on even after a compensation.
 	ResumeFlow bool `json:"resumeFlow,omitempty"`
-	// KeepTime makes a job that was cancelled before it was due wait for its time.
-	KeepTime bool `json:"keepTime,omitempty"`
 }
 
 // RetryWith is a [JobHandle.Retry] with options.

@@ -68,7 +68,7 @@ function limitedJobs(
     if (record !== undefined && !isExempt?.(record.job.spec)) assertHandler(record.job.spec.name);
   };
   const limit = <Terms extends RetryOptions>(terms: Terms): Terms =>
-    terms.resumesFlow && handlers !== null ? { ...terms, allowedHandlers: handlers } : terms;
+    handlers === null ? terms : { ...terms, allowedHandlers: handlers };
   return decorate(jobs, {
     submitAll: layer((submission: Submission) => {
       const isExempt = submission.naming.kind !== "gated" && isRemoteControl(submission.spec);
@@ -78,7 +78,7 @@ function limitedJobs(
     }, (allowed: readonly Submission[], answer) => jobs.submitAll(allowed, answer)),
     command: async (id, command, terms) => {
       if (command !== "cancel" && command !== "revoke") await demandOf(id);
-      return await jobs.command(id, command, terms && limit(terms));
+      return await jobs.command(id, command, command === "retry" ? limit(terms ?? {}) : terms);
     },
     update: async (id, changes, asked) => {
       await demandOf(id, (spec) => isControlChange(spec, changes));

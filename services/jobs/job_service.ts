@@ -50,7 +50,7 @@ import { readTimeline, type Timeline } from "./timeline.ts";
 import { askJob } from "./ask_job.ts";
 import { withBlockingJobs } from "./blocking_jobs.ts";
 import { applyToAll, type BulkResult, type ChosenJob } from "./bulk/bulk.ts";
-import { delayOf, warningsOfTime } from "./bulk/choice.ts";
+import { delayOf } from "./bulk/choice.ts";
 import { unknownAfter } from "./bulk/refusals.ts";
 import { prepareCompletion } from "./completion.ts";
 import { mapConcurrently } from "./concurrently.ts";
@@ -253,7 +253,6 @@ class Jobs implements JobService {
       ? ownJob(await this.#reader.read(id), terms.onBehalfOf ?? {})
       : undefined;
     const warnings = job ? await new RetryWarnings(this.#system, terms).of(actorId(id), job) : [];
-    if (job) warnings.push(...warningsOfTime(job, terms, this.#deps.clock.wallMs()));
     const outcome = await this.#retry(id, terms, orderOf(job));
     if (outcome.kind !== "done" || warnings.length === 0) return outcome;
     return { ...outcome, warnings: [...outcome.warnings ?? [], ...warnings] };
@@ -294,7 +293,14 @@ class Jobs implements JobService {
     await this.#reserveChange(id, terms);
     const cleared = await retakeUniqueKey(this.#deps, id, terms);
     if ("kind" in cleared) return cleared;
-    return await this.#ask(id, { kind: "retry", ...terms, ...renewed, ...wait, ...cleared });
+    return await this.#ask(id, {
+      kind: "retry",
+      keepsTime: true,
+      ...terms,
+      ...renewed,
+      ...wait,
+      ...cleared,
+    });
   }
 
   async complete(id: string, request: CompletionRequest): Promise<CommandOutcome> {
@@ -374,12 +380,11 @@ class Jobs implements JobService {
   /** `jobs` are sorted by their waves. Returns only why commands were not done: the other outcomes hold their jobs. */
   async #commandEach(
     jobs: readonly ChosenJob[],
-    { command, fromStart, acceptChange, fromStep, keepsTime, spreadMs, ...request }: BulkRequest,
+    { command, fromStart, acceptChange, fromStep, spreadMs, ...request }: BulkRequest,
     warn: (text: string) => void,
   ): Promise<readonly (Unmet | undefined)[]> {
     invariant(command !== "purge", "a removal does its own commands");
     const timeOf = (id: string) => ({
-      ...(keepsTime && { keepsTime }),
       ...(spreadMs !== undefined && { atMs: this.#deps.clock.wallMs() + delayOf(id, spreadMs) }),
     });
     const act = async ({ id, version, ifItems, resumption, order }: ChosenJob) => {
@@ -389,7 +394,6 @@ class Jobs implements JobService {
         ...(fromStart && { fromStart }),
         ...(acceptChange && { acceptChange }),
         ...(fromStep && { fromStep }),
-        ...(request.resumesFlow && { resumesFlow: true }),
         ...timeOf(id),
         // Its parent may have retried it, and it may have failed again.
         ...(command === "retry" && isChildId(id) && { ifVersion: version }),
@@ -409,7 +413,7 @@ class Jobs implements JobService {
       unmet.push(...await mapConcurrently(some, act, fromStep && RERUNS_IN_FLIGHT_MAX));
     }
     const inFlows = jobs.flatMap(({ id, resumption }, at) =>
-      resumption && !unmet[at] ? { id, ...resumption, time: timeOf(id) } : []
+      resumption && !unmet[at] ? { id, ...resumption, ...timeOf(id) } : []
     );
     const unresumed = await resumeFlows(this.#system, inFlows, request);
     return jobs.map(({ id }, at) => unmet[at] ?? unresumed.get(id));

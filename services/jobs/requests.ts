@@ -112,14 +112,12 @@ export interface RetryOptions extends RequestedBy {
   readonly acceptChange?: boolean;
   /** Instead of the three above; waiting and completed jobs too. */
   readonly fromStep?: RerunWish;
-  /** A flow that has taken the job's failure goes on from it. */
+  /** Its flow goes on even after a compensation, and the retry is refused if it can't. */
   readonly resumesFlow?: boolean;
   /** The only handlers that the caller may run by that. */
   readonly allowedHandlers?: readonly string[];
   /** It starts at this time instead of now. */
   readonly atMs?: number;
-  /** A job that never started, and is not due yet, waits for its time. */
-  readonly keepsTime?: boolean;
   /** Only if the stored job has this version. */
   readonly ifVersion?: number;
 }

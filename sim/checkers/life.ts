@@ -3,7 +3,6 @@
  * @module
  */
 import { isDeepStrictEqual } from "node:util";
-import { isChildId } from "../../actors/job/submitting/child_ids.ts";
 import type { JobState, JobStateName } from "../../actors/job/state.ts";
 import { isRerun } from "./changes.ts";
 import type { Checker } from "./checker.ts";
@@ -51,8 +50,8 @@ export const transitions: Checker = {
           // A new owner commits it as it is, if it has no group of failures.
           state === "retrying" && isSameJob(before.job, after.job) ||
           after.job.purged === true && FINAL.includes(state));
-      // A child that is retried with its parent before it has started (waits.W12).
-      const keepsTime = state === "cancelled" && after.job.state === "scheduled" && isChildId(id) &&
+      // A job that is retried before it has started.
+      const keepsTime = state === "cancelled" && after.job.state === "scheduled" &&
         before.job.startedAtMs === null && after.job.runAtMs === before.job.runAtMs;
       if (!stays && !keepsTime && ![...LEGAL[state], ...others].includes(after.job.state)) {
         fail(id, `${before.job.state} → ${after.job.state}`);

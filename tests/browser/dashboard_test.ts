@@ -93,7 +93,7 @@ browserTest("many jobs and their flows are repaired from the dashboard", async (
   const { node: { url }, client } = await workspace.serve();
   await runSteps(test, { ...await openPage(browser, USUAL_LOOK), url, client }, {
     "only the jobs that ran a step before its fix are rerun": rerunsMany,
-    "every retry of a flow's job offers to resume the flow": resumesFlows,
+    "every retry of a flow's job offers to resume the flow despite a compensation": resumesFlows,
     "an open list is shown as it grows, and is changed, copied and imported into": followsList,
   });
 });

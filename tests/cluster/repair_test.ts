@@ -154,7 +154,6 @@ Deno.test(
       "failure",
       "retry",
       failure!,
-      "--resume-flow",
       "--yes",
       "--url",
       url,

@@ -275,20 +275,18 @@ Deno.test("starting jobs again with the same --as-of uses no further attempt", a
   assert.equal(shop.mails, 10);
 });
 
-Deno.test("retry-all warns of cancelled jobs and early starts, and can keep their time", async () => {
+Deno.test("retry-all warns of cancelled jobs, and keeps their time", async () => {
   const { shop, submit, orrery, pass } = setup();
   await submit(1);
   await submit(1, { delay: "30d" });
   await orrery("cancel-all --all");
   const warned = async (line: string) =>
-    (await orrery(`retry-all ${line}`)).err.match(/includes cancelled|not due yet/g);
-  assert.deepEqual(await warned("--all --dry-run"), ["includes cancelled", "not due yet"]);
-  assert.deepEqual(await warned("--state cancelled --dry-run"), ["not due yet"]);
-  assert.equal(await warned("--state failed --dry-run"), null);
-  assert.deepEqual(await warned("--all --keep-time"), ["includes cancelled"]);
+    (await orrery(`retry-all ${line}`)).err.match(/includes cancelled/g);
+  assert.equal(await warned("--state cancelled --dry-run"), null);
+  assert.deepEqual(await warned("--all"), ["includes cancelled"]);
   await pass("1s");
   await orrery("cancel-all --all");
-  assert.equal(await warned("--state cancelled --keep-time --from-start"), null);
+  assert.equal(await warned("--state cancelled --from-start"), null);
   await pass("29d");
   assert.equal(shop.mails, 2);
   await pass("1d");

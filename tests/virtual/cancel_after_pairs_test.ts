@@ -25,11 +25,11 @@ Deno.test("a new time moves cancelAfter until the first start, and can't lie bey
   await cancelsAt("a", atMs);
 });
 
-Deno.test("a retry with keepTime counts cancelAfter from that time", async () => {
+Deno.test("a retry that keeps its time counts cancelAfter from that time", async () => {
   const { add, ask, cancelsAt } = await deadlineNode();
   const atMs = endOf(await add("a", "waits", { delay: "1m" }));
   await ask("DELETE /job/a");
-  await ask("POST /job/a/retry", { keepTime: true });
+  await ask("POST /job/a/retry");
   await cancelsAt("a", atMs);
 });
 

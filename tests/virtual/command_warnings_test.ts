@@ -6,17 +6,19 @@ import { job, removalNode } from "../support/removal_node.ts";
 const LATER = { delay: "1h" };
 const CHAIN = [job("charge", [], { name: "broken" }), job("ship", ["charge"])];
 
-Deno.test("the retry of one cancelled job warns that it starts early, unless it keeps its time", async () => {
-  for (const keepTime of [undefined, true, false]) {
-    const { client, pass, ran } = removalNode();
+Deno.test("the retry of a cancelled job keeps its time, and run then starts it", async () => {
+  for (const body of ["{}", '{"keepTime":true}', '{"fromStart":true}']) {
+    const { client, send, pass, ran } = removalNode();
     const handle = await client.submit("work", null, { id: "a", ...LATER });
     await handle.cancel();
-    const { warnings = [] } = await handle.retry(keepTime === undefined ? {} : { keepTime });
+    const headers = { "content-type": "application/json" };
+    const answer = await send("http://localhost/job/a/retry", { method: "POST", headers, body });
+    const { state, warnings } = await answer.json();
     await pass("1s");
-    assert.deepEqual([/keepTime/.test(warnings.join()), ran], [
-      keepTime === undefined,
-      keepTime ? [] : ["a"],
-    ]);
+    assert.deepEqual([state, warnings, ran], ["scheduled", undefined, []]);
+    await handle.runNow();
+    await pass("1s");
+    assert.deepEqual(ran, ["a"]);
   }
 });
 
@@ -75,7 +77,7 @@ Deno.test("counts and events refuse the filters that they can't apply", async ()
 });
 
 Deno.test("a job that its flow retries keeps its time, or gets its place in the spread", async () => {
-  for (const [delay, terms] of [["1h", { keepTime: true }], ["5s", { spread: "1h" }]] as const) {
+  for (const [delay, terms] of [["1h", {}], ["5s", { spread: "1h" }]] as const) {
     const { client, pass, ran } = removalNode();
     const dependsOn = [{ key: "a", onFailure: "ignore" } as const];
     const jobs = [{ key: "a", job: { name: "work" } }, { job: { name: "work", delay }, dependsOn }];
@@ -83,7 +85,7 @@ Deno.test("a job that its flow retries keeps its time, or gets its place in the 
     await pass("1s");
     await client.job("f/work").cancel();
     await pass("1s");
-    await client.matching({ ids: ["f/work"], resumeFlow: true, ...terms }).apply("retry");
+    await client.matching({ ids: ["f/work"], ...terms }).apply("retry");
     await pass("2s");
     assert.deepEqual([ran, (await client.job("f/work").get()).state], [["f/a"], "scheduled"]);
     await pass("1h");
@@ -114,7 +116,7 @@ Deno.test("a key that may not read is told that a retry revives cancelled jobs",
     body: JSON.stringify({ all: true }),
   });
   const { warnings } = await (await writeOnlyResponse(answer)).json();
-  assert.match(String(warnings), /includes cancelled jobs.*not due yet/);
+  assert.match(String(warnings), /includes cancelled jobs/);
 });
 
 Deno.test("the retry of a flow warns of a compensation that has completed", async () => {

@@ -48,15 +48,10 @@ async function billing({ bills = ["bill"], padding = "" } = {}) {
 
 for (const command of ["retry f/bill", "retry-all --name bill --yes"]) {
   for (const option of ["", " --from-start", " --from-step load"]) {
-    Deno.test(`${command}${option} gives the parent's new result only with --resume-flow`, async () => {
+    Deno.test(`${command}${option} gives the parent's new result`, async () => {
       const { told, outcome } = await billing();
       await told("retry f/price --from-start");
-      for (const mode of [" --dry-run", ""]) {
-        assert.match(await told(command + option + mode), /the old result of a parent/);
-      }
-      assert.deepEqual(await outcome(), ["failed", null]);
-      const again = option.includes("step") ? " --rerun-id 2" : "";
-      assert.doesNotMatch(await told(`${command}${option}${again} --resume-flow`), /old result/);
+      assert.doesNotMatch(await told(command + option), /old result/);
       assert.deepEqual(await outcome(), ["completed", "Ann pays 7"]);
     });
   }
@@ -65,8 +60,8 @@ for (const command of ["retry f/bill", "retry-all --name bill --yes"]) {
 Deno.test("a retry says that the parent's rerun hasn't completed", async () => {
   const { told, terms, outcome } = await billing();
   terms.waits = true;
-  await told("retry f/price --from-start --resume-flow");
-  assert.match(await told("retry f/bill --resume-flow"), /parent has not completed again/);
+  await told("retry f/price --from-start");
+  assert.match(await told("retry f/bill"), /parent has not completed again/);
   assert.deepEqual(await outcome(), ["failed", null]);
 });
 
@@ -76,7 +71,7 @@ Deno.test("a job keeps the result of a parent that is deleted, beside the new on
   await store.sweep({ nowMs: clock.wallMs(), limit: 100 });
   assert.deepEqual(await store.load([actorId("f/customer")]), [undefined]);
   await told("retry f/price --from-start");
-  assert.match(await told("retry f/bill --resume-flow"), /steps that the job keeps/);
+  assert.match(await told("retry f/bill"), /steps that the job keeps/);
   assert.deepEqual(await outcome(), ["completed", "Ann pays 7"]);
 });
 
@@ -86,6 +81,6 @@ Deno.test("a large new result reaches all jobs that need it", async () => {
     padding: " ".repeat(400_000),
   });
   await told("retry f/price --from-start");
-  assert.match(await told("retry-all --name bill --resume-flow --yes"), /3 done/);
+  assert.match(await told("retry-all --name bill --yes"), /3 done/);
   assert.deepEqual(await outcome(), ["completed", "Ann pays 7"]);
 });

@@ -1,6 +1,11 @@
-/** The retry of a flow's failed job says that the flow won't go on, or resumes it. */
+/** The retry of a flow's failed job resumes the flow, unless that has run a compensation. */
 import assert from "node:assert/strict";
+import { FLOW_KIND } from "../../actors/flow/codec.ts";
+import { flowActorId } from "../../actors/flow/ids.ts";
+import type { FlowMessage, FlowReply } from "../../actors/flow/messages.ts";
+import { JOB_KIND } from "../../actors/job/codec.ts";
 import { writeOnlyResponse } from "../../gateway/auth/write_only_response.ts";
+import { actorId } from "../../runtime/ids.ts";
 import { rerunNode } from "../support/rerun_node.ts";
 
 type Edge = string | { key: string; onFailure: "ignore" | "compensate" };
@@ -51,6 +56,11 @@ function pipeline() {
       await pass("1s");
       return outcome;
     },
+    /** As a key does that may not resume the flow. */
+    async retryAlone(id: string) {
+      await node.world.system.ref(JOB_KIND, actorId(id)).ask({ kind: "retry" });
+      await pass("1s");
+    },
     stateOf: async (id: string) => (await client.flows.get(id)).state,
   };
 }
@@ -67,55 +77,90 @@ const RETRIES = [
 ];
 
 for (const written of RETRIES) {
-  Deno.test(`${written} names the command that resumes the flow, or does so itself`, async () => {
+  Deno.test(`${written} resumes the flow`, async () => {
     for (const option of ["", " --resume-flow"]) {
       const { failed, orrery, stateOf, client, done } = pipeline();
       await failed("f");
       const line = written.replace("GROUP", (await client.job("f/fetch").get()).failure!) + option;
       const { code, err } = await orrery(line);
-      assert.equal(code, 0, err);
-      if (option === "") {
-        assert.match(err, /won't go on/);
-        assert.deepEqual([await stateOf("f"), done], ["failed", ["f/fetch"]]);
-        await client.submit("fetch", null, { id: "other" }).then((job) => job.result());
-        done.pop();
-        assert.equal((await orrery(/orrery (retry.*--resume-flow)/.exec(err)![1]!)).code, 0);
-      } else assert.equal(err, "");
+      assert.deepEqual([code, err], [0, ""]);
       assert.deepEqual([await stateOf("f"), done], ["completed", ["f/fetch", "f/store", "f/mail"]]);
     }
   });
+
+  Deno.test(`${written} is refused after a compensation, unless it insists`, async () => {
+    const { failed, orrery, stateOf, client, done } = pipeline();
+    await failed("f", { fetch: [], store: ["fetch"], mail: COMPENSATED.refund! });
+    const line = written.replace("GROUP", (await client.job("f/fetch").get()).failure!);
+    const { out, err } = await orrery(line);
+    assert.match(out + err, /compensation.*resumeFlow/);
+    assert.deepEqual([await stateOf("f"), done], ["failed", ["f/mail"]]);
+    await orrery(`${line} --resume-flow`);
+    assert.deepEqual([await stateOf("f"), done], ["completed", ["f/mail", "f/fetch", "f/store"]]);
+  });
 }
 
-Deno.test("a dry run and a terminal warn too", async () => {
+Deno.test("a plain retry resumes the flow of a job that was retried alone, and doesn't repeat the job", async () => {
+  for (const line of ["retry f/fetch", "retry-all --ids f/fetch"]) {
+    const { failed, orrery, retryAlone, stateOf, done } = pipeline();
+    await failed("f");
+    await retryAlone("f/fetch");
+    await orrery(line);
+    assert.deepEqual([await stateOf("f"), done], ["completed", ["f/fetch", "f/store", "f/mail"]]);
+  }
+});
+
+Deno.test("a bulk retry finishes a failed compensation, and leaves the job that it compensates", async () => {
   const { failed, orrery, done } = pipeline();
+  await failed("f", COMPENSATED);
+  assert.match((await orrery("retry-all --state failed")).out, /1 done {2}1 refused/);
+  assert.match((await orrery("retry-all --flow f --from-start --yes")).out, /0 done {2}2 refused/);
+  assert.deepEqual(done, ["f/refund"]);
+});
+
+Deno.test("the flow itself refuses if a compensation has started since the request read it", async () => {
+  const { failed, world, stateOf } = pipeline();
+  await failed("f", COMPENSATED);
+  const outcome = await world.system.ref<FlowMessage, FlowReply>(FLOW_KIND, flowActorId("f"))
+    .ask({ kind: "resume", jobs: [{ id: "f/fetch", retry: {} }], unlessCompensated: true });
+  assert.equal(outcome.kind === "replied" && outcome.reply.kind, "refused");
+  assert.equal(await stateOf("f"), "failed");
+});
+
+Deno.test("a retry can't leave out the flow, or start a job early", async () => {
+  const { failed, client } = pipeline();
   await failed("f");
-  assert.match((await orrery("retry f/fetch --dry-run")).err, /won't go on/);
+  for (const json of [{ resumeFlow: false }, { keepTime: false }] as object[]) {
+    await assert.rejects(client.job("f/fetch").retry(json), /resumeFlow|keepTime/);
+    await assert.rejects(client.matching({ all: true, ...json }).apply("retry"), /always/);
+  }
+});
+
+Deno.test("a dry run counts the flows that go on only with resumeFlow", async () => {
+  const { failed, orrery, client, done } = pipeline();
+  await failed("f", COMPENSATED);
+  await failed("chain");
+  const { flowJobs } = await client.matching({ name: "fetch", dryRun: true }).apply("retry");
+  assert.equal(flowJobs, 1);
   assert.match((await orrery("retry f/fetch --dry-run --resume-flow")).out, /resume the flow/);
   assert.deepEqual(done, []);
-  const { err } = await orrery("retry-all --state failed", { confirm: () => true });
-  assert.equal(err.match(/won't go on/g)?.length, 1);
 });
 
 Deno.test("a key that may not read is warned too, without any names", async () => {
-  const { failed, send } = pipeline();
+  const { failed, send, client } = pipeline();
   const warningsOf = async (path: string, json: object) => {
     const [headers, body] = [{ "content-type": "application/json" }, JSON.stringify(json)];
     const answer = await send(`http://localhost${path}`, { method: "POST", headers, body });
     return (await (await writeOnlyResponse(answer)).json()).warnings;
   };
-  for (const id of ["one", "many"]) await failed(id, { fetch: [], mail: COMPENSATED.refund! });
-  const stops = [
-    "the flow won't go on without the option resumeFlow (--resume-flow), so it keeps the job's " +
-    "failure, even if the job completes now",
-  ];
-  assert.deepEqual(await warningsOf("/job/one,fetch/retry", {}), stops);
-  assert.deepEqual(await warningsOf("/jobs/retry", { state: "failed" }), stops);
+  await failed("one", { fetch: [], mail: COMPENSATED.refund! });
   assert.deepEqual(await warningsOf("/job/one,fetch/retry", { resumeFlow: true }), [
     "a later job has already started after the failure, and is neither taken back nor repeated",
   ]);
-  await failed("chain");
-  assert.deepEqual(await warningsOf("/job/chain,fetch/retry", {}), [
-    "the flow won't go on without the option resumeFlow (--resume-flow), so later jobs stay skipped",
+  await failed("chain", { ...CHAIN, slow: [] });
+  await client.flows.cancel("chain");
+  assert.deepEqual(await warningsOf("/jobs/retry", { ids: ["chain/fetch"] }), [
+    "the flow won't go on",
   ]);
   assert.equal(await warningsOf("/job", { name: "mail", timeout: 30 }), undefined);
 });
@@ -123,9 +168,9 @@ Deno.test("a key that may not read is warned too, without any names", async () =
 Deno.test("one branch is resumed while another waits, and a third stays failed", async () => {
   const { failed, client, pass, orrery, stateOf, done } = pipeline();
   await failed("f", { ...CHAIN, slow: [], fetch2: [], store2: ["fetch", "fetch2"] });
-  await orrery("retry f/fetch --resume-flow");
+  await orrery("retry f/fetch");
   assert.deepEqual([await stateOf("f"), done], ["running", ["f/fetch", "f/store", "f/mail"]]);
-  assert.notEqual((await client.job("f/fetch2").retry({ resumeFlow: true })).state, "failed");
+  assert.notEqual((await client.job("f/fetch2").retry()).state, "failed");
   await client.job("f/slow").signal("go");
   await pass("1s");
   assert.deepEqual([await stateOf("f"), done.slice(3)], ["completed", ["f/fetch2", "f/store2"]]);
@@ -156,7 +201,7 @@ Deno.test("a flow fails again with its job, and --spread delays its next try", a
     2,
   ]);
   terms.isDown = false;
-  await orrery("retry-all --state failed --resume-flow --spread 10m");
+  await orrery("retry-all --state failed --spread 10m");
   assert.equal((await client.job("f/fetch").get()).state, "scheduled");
   await pass("10m");
   assert.equal(await stateOf("f"), "completed");
@@ -182,11 +227,11 @@ Deno.test("a repeated command doesn't run the failed compensation of a flow that
   await failed("f", COMPENSATED);
   await orrery("retry-all --state failed --resume-flow");
   for (const line of ["retry-all --state failed", "retry f/refund"]) {
-    const { out, err } = await orrery(`${line} --resume-flow`);
+    const { out, err } = await orrery(line);
     assert.deepEqual([await stateOf("f"), done], ["completed", ["f/fetch"]]);
     assert.match(out + err, /no longer needs this job/);
   }
-  assert.match((await orrery("retry f/refund --dry-run")).err, /no longer needs this job/);
+  assert.match((await orrery("retry f/refund --dry-run")).out, /no longer needs this job/);
 });
 
 for (const terms of [{}, { fromStart: true }, { fromStep: "load" }]) {
@@ -209,10 +254,10 @@ for (const terms of [{}, { fromStart: true }, { fromStep: "load" }]) {
 Deno.test("a compensation is resumed only while the job before it stays failed", async () => {
   for (const line of ["retry f/refund", "retry-all --name refund --from-start"]) {
     for (const isRetried of [false, true]) {
-      const { failed, orrery, done } = pipeline();
+      const { failed, orrery, retryAlone, done } = pipeline();
       await failed("f", COMPENSATED);
-      if (isRetried) await orrery("retry f/fetch");
-      const { out, err } = await orrery(`${line} --resume-flow`);
+      if (isRetried) await retryAlone("f/fetch");
+      const { out, err } = await orrery(line);
       assert.deepEqual(done, [isRetried ? "f/fetch" : "f/refund"]);
       assert.equal(/is retried too/.test(out + err), isRetried);
     }
@@ -243,10 +288,10 @@ Deno.test("a compensation that has outlasted the repair is skipped", async () =>
 
 Deno.test("a job that is held after a retry without its flow is tried again with it", async () => {
   for (const line of ["retry f/fetch", "retry-all --ids f/fetch"]) {
-    const { failed, orrery, stateOf, terms, client, pass } = pipeline();
+    const { failed, orrery, retryAlone, stateOf, terms, client, pass } = pipeline();
     await failed("f");
     terms.hasStep = false;
-    await orrery("retry f/fetch");
+    await retryAlone("f/fetch");
     await pass("3s"); // Its next try by itself comes after 5 s at the earliest.
     assert.ok((await client.job("f/fetch").get()).heldSince);
     terms.hasStep = true;
@@ -255,7 +300,7 @@ Deno.test("a job that is held after a retry without its flow is tried again with
   }
 });
 
-Deno.test("GraphQL warns of a flow that won't go on, and resumes flows", async () => {
+Deno.test("GraphQL resumes flows", async () => {
   const { failed, graphql, pass, stateOf } = pipeline();
   const ids = ["alone", "one", "many"];
   for (const id of ids) await failed(id);
@@ -264,10 +309,10 @@ Deno.test("GraphQL warns of a flow that won't go on, and resumes flows", async (
     retryJob(id: "one/fetch", resumeFlow: true) { id }
     retryJobs(filter: { ids: ["many/fetch"] }, resumeFlow: true) { done flowJobs }
   }`);
-  assert.match(alone.warnings[0], /won't go on/);
+  assert.equal(alone.warnings?.[0], undefined);
   assert.deepEqual(retryJobs, { done: 1, flowJobs: 1 });
   await pass("1s");
-  assert.deepEqual(await Promise.all(ids.map(stateOf)), ["failed", "completed", "completed"]);
+  assert.deepEqual(await Promise.all(ids.map(stateOf)), ["completed", "completed", "completed"]);
 });
 
 Deno.test("a flow isn't resumed from a job that it has revoked since the failure", async () => {

@@ -220,7 +220,7 @@ Deno.test("a selected callback comes last, and a compensation doesn't run once i
   terms.fails = ["source"];
   const jobs = jobsOf({ refund: [{ key: "source", onFailure: "compensate" }], source: [] }, false);
   await run({ jobs, callback: { name: "report" } });
-  await told("retry-all --flow f --from-start --yes");
+  await told("retry-all --flow f --from-start --resume-flow --yes");
   await pass("2m");
   assert.deepEqual([ran, (await get("f/refund")).state], [["source", "callback"], "cancelled"]);
 });
@@ -277,15 +277,13 @@ Deno.test("an http callback gets the new outcome as its body, unless it has its 
   }
 });
 
-Deno.test("a callback reports no success while jobs stay skipped, and comes once if the flow is resumed", async () => {
-  for (const [option, outcome] of [["", "failed"], [" --resume-flow", "completed"]]) {
-    const { run, jobsOf, told, pass, terms, summaries } = pipeline();
-    terms.fails = ["b"];
-    await run({ jobs: jobsOf(CHAIN, false), callback: { name: "report" } });
-    await told(`retry-all --flow f --from-start --yes${option}`);
-    await pass("5m");
-    assert.deepEqual(summaries.map(outcomeOf), ["failed b", outcome]);
-  }
+Deno.test("a callback comes once if the flow is resumed", async () => {
+  const { run, jobsOf, told, pass, terms, summaries } = pipeline();
+  terms.fails = ["b"];
+  await run({ jobs: jobsOf(CHAIN, false), callback: { name: "report" } });
+  await told("retry-all --flow f --from-start --yes");
+  await pass("5m");
+  assert.deepEqual(summaries.map(outcomeOf), ["failed b", "completed"]);
 });
 
 Deno.test("a compensation that has become needless doesn't fail the callback's new outcome", async () => {
@@ -293,7 +291,7 @@ Deno.test("a compensation that has become needless doesn't fail the callback's n
   terms.fails = ["source"];
   const jobs = jobsOf({ refund: [{ key: "source", onFailure: "compensate" }], source: [] }, false);
   await run({ jobs, callback: { name: "report" } });
-  await told("retry-all --flow f --from-start --yes");
+  await told("retry-all --flow f --from-start --resume-flow --yes");
   await pass("2m");
   assert.deepEqual(summaries.map(outcomeOf), ["failed source", "completed"]);
 });
@@ -363,34 +361,6 @@ Deno.test("the refusal to cancel an ended flow names the command that stops its 
   assert.deepEqual(ran, ["source"]);
 });
 
-Deno.test("the retry of a failed job speaks of skipped jobs only if there are some, and its command keeps the filter", async () => {
-  for (const failed of ["a", "b"]) {
-    const { run, jobsOf, told, pass, terms, client } = pipeline();
-    terms.fails = [failed];
-    const jobs = jobsOf(CHAIN, false, { "*": { tags: ["night"], concurrencyKey: "k" } });
-    await client.flows.submit({ id: "other", jobs } as never);
-    await run({ jobs });
-    const commandOf = (text: string) => /orrery (retry-all.*--resume-flow)/.exec(text)![1]!;
-    const narrow = await told("retry-all --tag night --concurrency-key k --dry-run");
-    assert.ok(commandOf(narrow).includes(`--tag night --concurrency-key k`), narrow);
-    assert.match(commandOf(await told(`retry-all --ids f/${failed} --dry-run`)), /--flow f /);
-    assert.doesNotMatch(narrow, /other filters/);
-    assert.match(
-      await told("retry-all --search night --dry-run"),
-      /with the other filters that you/,
-    );
-    await told(`retry other/${failed}`);
-    const text = await told("retry-all --flow f --from-start --yes");
-    assert.match(text, failed === "b" ? /later jobs stay skipped/ : /keeps the job's failure/);
-    assert.equal(/skipped/.test(text), failed === "b");
-    await pass("2m");
-    await told(commandOf(text));
-    await pass("2m");
-    const flows = [await client.flows.get("f"), await client.flows.get("other")];
-    assert.deepEqual(flows.map(({ state }) => state), ["completed", "failed"]);
-  }
-});
-
 Deno.test("a plain retry says which jobs keep steps that were made with old outcomes", async () => {
   for (const hasSteps of [true, false]) {
     const fail = () => Promise.reject(Object.assign(new Error("down"), { retryable: false }));
@@ -406,7 +376,8 @@ Deno.test("a plain retry says which jobs keep steps that were made with old outc
       const { err } = await orrery(`retry-all --flow f --yes${option}`);
       const isStale = hasSteps && !option.includes("start");
       const found = [/new result.*made with the old one/, /new summary.*made with the old one/];
-      assert.deepEqual(found.map((one) => one.test(err)), [isStale, isStale], err);
+      // The flow is resumed, and so gets another callback.
+      assert.deepEqual(found.map((one) => one.test(err)), [isStale, false], err);
     }
   }
 });

@@ -147,7 +147,7 @@ Deno.test("a cancelled reminder that is retried for its time blocks nothing", as
   const { pass, ran, run, remind } = setup();
   const reminder = await remind();
   await reminder.cancel();
-  await reminder.retry({ keepTime: true });
+  await reminder.retry();
   await pass("1s");
   await run("note", "next");
   assert.deepEqual(ran, ["next"]);

@@ -78,7 +78,7 @@ for (const upfront of [false, true]) {
       assert.equal(ran(), throws ? "aB" : "aBn");
       if (!throws) continue;
       terms.isDown = false;
-      const line = `${upfront ? REPAIR : REPAIR.replace("main", "f/main")} --resume-flow`;
+      const line = upfront ? REPAIR : REPAIR.replace("main", "f/main");
       const { code, err } = await orrery(line);
       assert.equal(code, 0, err);
       await pass("10s");

@@ -63,7 +63,7 @@ export function retry(job: JobState, context: CommandContext, wish: RetryWish = 
 }
 
 /** Tells whether the job never started, and is not due yet. */
-export function isBeforeItsTime(job: JobState, nowMs: number): boolean {
+function isBeforeItsTime(job: JobState, nowMs: number): boolean {
   return job.startedAtMs === null && job.runAtMs > nowMs;
 }
 

@@ -3115,7 +3115,7 @@ export interface components {
             readonly withoutFailedItems?: number;
             /** @description Of a retry: further jobs, left alone because their parents have handled their errors. */
             readonly handled?: number;
-            /** @description Of a retry: how many of its jobs have a flow that goes on only with `resumeFlow`. */
+            /** @description Of a retry: how many of its jobs have a flow that goes on only with `resumeFlow`. With that field, all whose flows go on. */
             readonly flowJobs?: number;
             /** @description Of a purge with `descendants`. The numbers leave out those that have matched. */
             readonly descendants?: components["schemas"]["PurgedDescendants"];
@@ -3231,11 +3231,11 @@ export interface components {
             readonly dryRun?: boolean;
             /** @description Leave jobs alone that were submitted or have ended since this time. */
             readonly asOf?: components["schemas"]["Instant"];
-            /** @description Discards saved steps and the checkpoint. Required to rerun a completed job. */
+            /** @description Discards saved steps and the checkpoint, and gives the job, its steps and its children new idempotency keys, so their effects are repeated. Required to rerun a completed job. */
             readonly fromStart?: boolean;
             /** @description Lets a held job go on with its new code, despite the change in `error.details.change`. */
             readonly acceptChange?: boolean;
-            /** @description Lets the flow of a failed job go on from it, also if the job was already retried without this. */
+            /** @description Resumes the job's flow even after a compensation has started. If the flow can't go on, the job isn't retried either. It can't be `false`. */
             readonly resumeFlow?: boolean;
             /** @description Runs this step, child or fan-out again, and what came after it, also in a waiting or completed job. `NAME [key KEY]` means one key, and the name alone all keys. */
             readonly fromStep?: string;
@@ -3251,7 +3251,10 @@ export interface components {
             readonly stepBefore?: components["schemas"]["Instant"];
             /** @description With `stepBefore`: only jobs that ended that step at or after this time. */
             readonly stepAfter?: components["schemas"]["Instant"];
-            /** @description Jobs that were cancelled before they were due wait for their time. */
+            /**
+             * @deprecated
+             * @description Has no effect, and can't be `false`.
+             */
             readonly keepTime?: boolean;
             /** @description Spread the starts over this period. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1000 ms to 315619200000 ms. */
             readonly spread?: number | string;
@@ -3401,13 +3404,16 @@ export interface components {
         readonly JobRetryRequest: {
             /** @description Any JSON, at most 2 MiB; in a schedule 256 KiB. */
             readonly payload?: unknown;
-            /** @description Discards saved steps and the checkpoint. Required to rerun a completed job. */
+            /** @description Discards saved steps and the checkpoint, and gives the job, its steps and its children new idempotency keys, so their effects are repeated. Required to rerun a completed job. */
             readonly fromStart?: boolean;
             /** @description Lets a held job go on with its new code, despite the change in `error.details.change`. */
             readonly acceptChange?: boolean;
-            /** @description Lets the flow of a failed job go on from it, also if the job was already retried without this. */
+            /** @description Resumes the job's flow even after a compensation has started. If the flow can't go on, the job isn't retried either. It can't be `false`. */
             readonly resumeFlow?: boolean;
-            /** @description Jobs that were cancelled before they were due wait for their time. */
+            /**
+             * @deprecated
+             * @description Has no effect, and can't be `false`.
+             */
             readonly keepTime?: boolean;
             /** @description Runs this step, child or fan-out again, and what came after it, also in a waiting or completed job. `NAME [key KEY]` means one key, and the name alone all keys. */
             readonly fromStep?: string;
@@ -4355,7 +4361,7 @@ export interface components {
             /** @description Where the handler threw the error, as `file:line`. */
             readonly location: string | null;
             readonly dismissed: boolean;
-            /** @description Its jobs have not failed: they are held until their code fits their history. */
+            /** @description Its jobs have not failed: they are held for a mismatch of their code, or by retry.exhausted. */
             readonly held: boolean;
             /** @description Its jobs have not failed for good: they wait for their next attempt. */
             readonly retrying: boolean;

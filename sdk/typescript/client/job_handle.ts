@@ -298,8 +298,9 @@ export class JobHandle<Payload = unknown, Result = unknown> {
   }
 
   /**
-   * Runs a failed or cancelled job again, under another payload when one is given. `fromStart`: without what it has
-   * kept, and also a completed one. A held job is tried now; `acceptChange` lets it go on with its new code.
+   * Runs a failed or cancelled job again, under another payload when one is given. Its flow, and the ancestors that
+   * have failed for it, go on. `fromStart`: with new idempotency keys, without what it has kept, and also a completed
+   * one. A held job is tried now; `acceptChange` lets it go on with its new code.
    * `fromStep` runs that step again, and what came after it, also in a waiting or completed job.
    */
   async retry(
@@ -309,10 +310,8 @@ export class JobHandle<Payload = unknown, Result = unknown> {
         readonly payload?: Payload;
         readonly fromStart?: boolean;
         readonly acceptChange?: boolean;
-        /** The flow of a failed job goes on from it. Otherwise it doesn't, and a warning is logged. */
+        /** The job's flow goes on even after a compensation. */
         readonly resumeFlow?: boolean;
-        /** A job that was cancelled before it was due waits for its time. */
-        readonly keepTime?: boolean;
         readonly fromStep?: string;
         /** Which use of a repeated name is meant; by default the first. */
         readonly fromTurn?: number;
@@ -324,10 +323,10 @@ export class JobHandle<Payload = unknown, Result = unknown> {
         readonly onlyFailed?: boolean;
       } = {},
   ): Promise<Job<Payload, Result>> {
-    const { payload, fromStart, acceptChange, resumeFlow, keepTime, signal } = options;
+    const { payload, fromStart, acceptChange, resumeFlow, signal } = options;
     const { fromStep, fromTurn, rerunId, onlyItems, onlyFailed } = options;
     const rerun = { fromStep, fromTurn, rerunId, onlyItems, onlyFailed };
-    const json = { payload, fromStart, acceptChange, ...rerun, resumeFlow, keepTime };
+    const json = { payload, fromStart, acceptChange, ...rerun, resumeFlow };
     const isPlain = Object.values(json).every((value) => value === undefined);
     const job = await this.#ask({
       method: "POST",
@@ -493,7 +492,6 @@ checkMethods(JobHandle.prototype, { title: "job" }, {
     fromStart: true,
     acceptChange: true,
     resumeFlow: true,
-    keepTime: true,
     fromStep: true,
     fromTurn: true,
     rerunId: true,

@@ -20,7 +20,13 @@ import { findJobs, isOfFilter } from "../find/find_jobs.ts";
 import { mayHavePastDeadline } from "../find/past_deadline.ts";
 import { type FlowOrder, orderOf } from "../in_flow/in_order.ts";
 import { Lineage } from "../in_flow/lineage.ts";
-import { isPlainRetry, type Outlook, Outlooks, type Resumption } from "../in_flow/outlook.ts";
+import {
+  flowOfId,
+  isPlainRetry,
+  type Outlook,
+  Outlooks,
+  type Resumption,
+} from "../in_flow/outlook.ts";
 import { readEach } from "../read_each.ts";
 import { Passes } from "../removal/passes.ts";
 import { Removal, type RemovalDeps } from "../removal/removal.ts";
@@ -67,7 +73,7 @@ export interface BulkResult extends SideEffects, Readonly<Partial<Record<Needles
   readonly refusals?: RefusalGroup[];
   /** Jobs that were left alone because of `asOfMs`; absent: none. */
   readonly spared?: number;
-  /** Of a retry: jobs whose flows go on only if they are resumed; absent: none. */
+  /** Of a retry: jobs whose flows go on only with `resumesFlow`, or with that, all that go on; absent: none. */
   readonly flowJobs?: number;
   /** Of a dry run. */
   readonly preview?: Preview;
@@ -234,6 +240,8 @@ class BulkCall {
     /** Of the jobs to act on, as they were read. */
     const conditions = new Map<ActorId, Pick<ChosenJob, "version" | "ifItems">>();
     const orders = new Map<ActorId, FlowOrder | undefined>();
+    /** The flows in which a job waits for a parent by itself. It must not find that parent still failed. */
+    const followed = new Set<string | undefined>();
     /** The sizes of the jobs to act on. */
     const sizes = new Map<ActorId, number>();
     /** Their times of creation. */
@@ -252,9 +260,10 @@ class BulkCall {
       if (!outcomes.has(id) || outcomes.get(id) !== undefined) continue;
       if (this.request.command === "retry") {
         // A flow that retries a job keeps the order by itself.
-        const followsParent = await lineage.followsParent(id, job!) &&
-          (outlook?.resumption?.retry ?? "first") === "first";
-        orders.set(id, orderOf(job) ?? (followsParent ? "follows" : undefined));
+        const followsParent = await lineage.followsParent(id, job!);
+        const waits = followsParent && (outlook?.resumption?.retry ?? "first") === "first";
+        orders.set(id, orderOf(job) ?? (waits ? "follows" : undefined));
+        if (waits) followed.add(flowOfId(id));
         warnings.set(id, await this.#retryWarnings.of(id, job!, { followsParent }));
       }
       if (this.#dryRun) continue;
@@ -263,11 +272,16 @@ class BulkCall {
     }
     const waves = lineage.depthsOf([...sizes.keys()]);
     const inOrder = [...sizes.keys()].sort((one, other) => waves.get(one)! - waves.get(other)!);
+    const resumptionOf = (id: ActorId): Resumption | undefined => {
+      const own = outlooks.get(id)?.resumption;
+      const leads = own?.retry === "by-flow" && waves.get(id) === 0 && followed.has(own.flowId);
+      return leads && !outlooks.get(id)!.skip ? { ...own, retry: "first" } : own;
+    };
     for (const ids of groupsOf(inOrder, (id) => sizes.get(id)!)) {
       const jobs = ids.map((id) => ({
         id,
         ...conditions.get(id)!,
-        resumption: outlooks.get(id)?.resumption,
+        resumption: resumptionOf(id),
         order: orders.get(id),
         wave: waves.get(id)!,
       }));
@@ -287,6 +301,7 @@ class BulkCall {
     this.#count([...outcomes.keys()], spared);
     for (const [id, unmet] of outcomes) {
       const refusal = unmet ?? outlooks.get(id)?.skip;
+      if (outlooks.get(id)?.isResumable) this.#flowJobs++;
       if (refusal !== undefined) this.#refusals.add(id, refusal);
       else this.#note(outlooks.get(id), warnings.get(id));
     }
@@ -339,7 +354,6 @@ class BulkCall {
 
   #note(outlook: Outlook | undefined, warnings: readonly string[] = []): void {
     warnings.forEach(this.#warnOfRerun);
-    if (outlook?.isResumable) this.#flowJobs++;
     for (const text of outlook?.warnings ?? []) this.#warnings.add(text);
   }
 
@@ -360,7 +374,7 @@ class BulkCall {
       refusalOfMixedList(id, job, this.request) ??
       (outlook?.skip ? undefined : await this.#dryRun?.take(id, job, this.#warnOfRerun));
     if (refusal !== undefined) return refusal;
-    for (const text of warningsOf(job, this.request, nowMs)) this.#warnings.add(text);
+    for (const text of warningsOf(job, this.request)) this.#warnings.add(text);
   }
 
   resultUpTo(cursor: string | null): BulkResult {

@@ -5,10 +5,9 @@
  * that would refuse is never woken.
  * @module
  */
-import { isUnreleased } from "../../../actors/job/blockers.ts";
 import { cancel, hurry, lastActiveMs } from "../../../actors/job/commands/commands.ts";
 import { purge } from "../../../actors/job/commands/purge.ts";
-import { isBeforeItsTime, retry } from "../../../actors/job/commands/retry.ts";
+import { retry } from "../../../actors/job/commands/retry.ts";
 import { setDismissed } from "../../../actors/job/failure/dismiss.ts";
 import { isExhausted } from "../../../actors/job/failure/hold.ts";
 import type { JobState } from "../../../actors/job/state.ts";
@@ -18,7 +17,7 @@ import { hash32 } from "../../../runtime/ring/hash.ts";
 import type { Snapshot } from "../../../runtime/snapshot.ts";
 import { isOfFilter } from "../find/find_jobs.ts";
 import { isPlainRetry, type Outlook } from "../in_flow/outlook.ts";
-import type { BulkRequest, Needless, RetryOptions, Unmet } from "../requests.ts";
+import type { BulkRequest, Needless, Unmet } from "../requests.ts";
 import { refusalOfMixedList } from "./mixed_lists.ts";
 
 /**
@@ -60,34 +59,18 @@ export function hasNothingToResume(
 }
 
 const REVIVES = "this includes cancelled jobs; to leave them out, filter by the state failed";
-const STARTS_EARLY = "this starts cancelled jobs that were not due yet; " +
-  "with keepTime (--keep-time), they wait for their time";
 
 export const LEAVES_PAST_DEADLINE =
   "jobs that their sla.cancelAfter has ended are cancelled, not failed, so this leaves them out; " +
   "to select them, filter by the state cancelled and search for JobDeadlineExceeded";
 
 /** They name nothing, so a key that may not read gets them too. */
-export const CANCELLED_WARNINGS = [REVIVES, STARTS_EARLY, LEAVES_PAST_DEADLINE];
+export const CANCELLED_WARNINGS = [REVIVES, LEAVES_PAST_DEADLINE];
 
 /** What may surprise whoever asked, if the job takes the command. */
-export function warningsOf(job: JobState, request: BulkRequest, nowMs: number): string[] {
-  const { command, filter, ids } = request;
-  if (command !== "retry" || job.state !== "cancelled") return [];
-  return [
-    ...(filter.state ?? ids) === undefined ? [REVIVES] : [],
-    ...warningsOfTime(job, request, nowMs),
-  ];
-}
-
-/** Of a retry. A job that was cancelled while it waited for its parents waits for them again. */
-export function warningsOfTime(
-  job: JobState,
-  { keepsTime }: RetryOptions,
-  nowMs: number,
-): string[] {
-  const isEarly = job.state === "cancelled" && isBeforeItsTime(job, nowMs) && !isUnreleased(job);
-  return isEarly && keepsTime === undefined ? [STARTS_EARLY] : [];
+export function warningsOf(job: JobState, { command, filter, ids }: BulkRequest): string[] {
+  const revives = command === "retry" && job.state === "cancelled";
+  return revives && (filter.state ?? ids) === undefined ? [REVIVES] : [];
 }
 
 /** Why a job that has refused a rerun doesn't count as refused; undefined: it does. */

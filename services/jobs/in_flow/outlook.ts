@@ -1,8 +1,9 @@
 /**
  * Outlook: what the retry of a job means for its flow. It only reads, so a dry run and the real one agree.
  *
- * Intuition: a flow that has taken a job's failure no longer follows that job (flow.F3). So a retry either says that, or
- * resumes the flow. If a job before it is retried too, only the flow knows whether and when it is to run.
+ * Intuition: a flow that has taken a job's failure no longer follows that job (flow.F3). So a retry resumes
+ * the flow, or says why it can't. After a compensation it is refused, unless the user insists.
+ * If a job before it is retried too, only the flow knows whether and when it is to run.
  * @module
  */
 import { decodeFlow, FLOW_KIND, readFlowJob } from "../../../actors/flow/codec.ts";
@@ -13,19 +14,24 @@ import {
   flowJobId,
   isFlowId,
 } from "../../../actors/flow/ids.ts";
-import { aftermathOf, dependenceOf, whyNoResume } from "../../../actors/flow/resume.ts";
+import {
+  aftermathOf,
+  COMPENSATED,
+  dependenceOf,
+  isCompensated,
+  whyNoResume,
+} from "../../../actors/flow/resume.ts";
 import type { FlowState } from "../../../actors/flow/state.ts";
 import { isHeld } from "../../../actors/job/failure/hold.ts";
 import { ownJob } from "../../../actors/job/ownership.ts";
 import type { JobState } from "../../../actors/job/state.ts";
 import { covers } from "../../../actors/queue/namespaces.ts";
 import type { ActorId } from "../../../runtime/ids.ts";
-import { shellWord } from "../../../runtime/shell_word.ts";
 import type { Snapshot } from "../../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { ifReadable } from "../../../runtime/unreadable.ts";
 import { readEach } from "../read_each.ts";
-import type { JobFilter, RetryOptions, Unmet } from "../requests.ts";
+import type { RetryOptions, Unmet } from "../requests.ts";
 import { FLOW_WARNINGS } from "./warnings.ts";
 
 const GONE = "the flow no longer exists, or the key may not see it";
@@ -35,13 +41,9 @@ const NEEDLESS = "the flow has completed, and no longer needs this job: dismiss 
 const FOLLOWS =
   "a job before it in its flow is retried too: once the flow is resumed from that one, " +
   "it retries this one if needed, with its stored steps";
+const FOLLOWS_COMPENSATED =
+  "a job before it in its flow is selected too, but is refused because of a compensation";
 const ONLY_WITH_JOB = "Only a callback that is retried with the job reports the new outcome";
-
-/** Filters that a suggested command doesn't repeat. */
-const NOT_REPEATED = [
-  ...["search", "where", "worker", "failure", "level", "idPrefix", "tookAtLeastMs"],
-  ...["fromMs", "toMs", "finishedFromMs", "finishedToMs"],
-] as const;
 
 /** How a flow goes on from one of its jobs. */
 export interface Resumption {
@@ -54,9 +56,9 @@ export interface Resumption {
 
 export interface Outlook {
   readonly warnings: readonly string[];
-  /** Its flow goes on only if it is resumed, and it can be. */
+  /** It counts among a bulk request's `flowJobs`. */
   readonly isResumable?: true;
-  /** With `resumesFlow`, at most one of these two. */
+  /** At most one of these two. */
   readonly resumption?: Resumption;
   readonly refusal?: Unmet;
   /** With a resumption: why that doesn't count as a retry of this job. */
@@ -66,8 +68,6 @@ export interface Outlook {
 interface Terms extends RetryOptions {
   /** Tells whether the request means this job too. Absent: it is for one job. */
   readonly isChosen?: (stored: Snapshot, job: JobState) => boolean;
-  readonly filter?: JobFilter;
-  readonly ids?: readonly string[] | undefined;
 }
 
 /** A job as its flow has it. */
@@ -76,8 +76,10 @@ interface Standing {
   readonly status: string;
   readonly keepsParents: boolean;
   readonly hasCallback: boolean;
-  /** Jobs were skipped because of its failure. */
-  readonly hasSkipped: boolean;
+  /** A compensation stands in the way of this request. */
+  readonly isCompensated: boolean;
+  /** The failed jobs before it of which that is true. */
+  readonly compensatedBefore: readonly ActorId[];
   readonly whyNoResume: string | null;
   /** The handlers of the jobs that were started after its failure. */
   readonly started: readonly string[];
@@ -106,6 +108,8 @@ export class Outlooks {
   readonly #standings = new Map<string, Standing>();
   /** Those of `failedBefore` that are retried by this request, or were by an earlier one. */
   readonly #retried = new Set<ActorId>();
+  /** Those of `compensatedBefore` that the request means. */
+  readonly #refused = new Set<ActorId>();
 
   private constructor(private readonly terms: Terms) {}
 
@@ -128,7 +132,7 @@ export class Outlooks {
         );
       }
     }
-    if (terms.resumesFlow) await outlooks.#readRetried(system);
+    await outlooks.#readRetried(system);
     return outlooks;
   }
 
@@ -140,6 +144,9 @@ export class Outlooks {
     const found = this.#standings.get(id);
     const standing = found && found.flow.createdAtMs <= createdAtMs ? found : undefined;
     const status = standing?.status;
+    if (!isPlainRetry(this.terms) && standing?.failedBefore.some((id) => this.#refused.has(id))) {
+      return { warnings: [], refusal: refusalOf(job, FOLLOWS_COMPENSATED) };
+    }
     if (status === "c") return this.#completed(job, standing!);
     if (!hasFailed(job) && status !== "f" && status !== "x") return undefined;
     const { resumesFlow } = this.terms;
@@ -148,19 +155,16 @@ export class Outlooks {
     const why = standing === undefined ? GONE : standing.whyNoResume;
     if (why !== null) {
       const isIgnored = standing?.flow.state === "completed" && status !== "s";
-      return resumesFlow && !isIgnored ? { warnings: [], refusal: refusalOf(job, why) } : {
+      const isRefused = resumesFlow ? !isIgnored : status === "s" || status === "n";
+      return isRefused ? { warnings: [], refusal: refusalOf(job, why) } : {
         warnings: [
           `${subject} ${FLOW_WARNINGS.notResumable}${isForOne ? ", because" : " where"} ${why}`,
         ],
       };
     }
-    if (resumesFlow) return this.#resuming(job, standing!);
-    if (status === "v" || status === "r") return undefined; // The flow is about to retry it.
-    const later = isForOne
-      ? `After a retry without it, run: orrery retry ${id}`
-      : `After a retry without it, let the jobs complete, and ${retryOfSuch(job, this.terms)}`;
-    const words = standing!.hasSkipped ? FLOW_WARNINGS.notResumed : FLOW_WARNINGS.staysFailed;
-    return { warnings: [`${subject} ${words}. ${later} --resume-flow`], isResumable: true };
+    return standing!.isCompensated
+      ? { warnings: [], refusal: refusalOf(job, COMPENSATED), isResumable: true }
+      : this.#resuming(job, standing!);
   }
 
   /** For a job that its flow counts as completed. */
@@ -195,16 +199,21 @@ export class Outlooks {
       return { warnings: [], refusal: refusalOf(job, FOLLOWS) };
     }
     const warnings = started.map((name) => `${name} ${FLOW_WARNINGS.started}`);
-    return { warnings, isResumable: true, resumption };
+    return { warnings, resumption, ...(this.terms.resumesFlow && { isResumable: true }) };
   }
 
   /** They may be on other pages of the request. */
   async #readRetried(system: Pick<ActorSystem, "readAll">): Promise<void> {
-    const ids = new Set([...this.#standings.values()].flatMap(({ failedBefore }) => failedBefore));
+    const standings = [...this.#standings.values()];
+    const ids = new Set(standings.flatMap(({ failedBefore }) => failedBefore));
+    const compensated = new Set(standings.flatMap(({ compensatedBefore }) => compensatedBefore));
     for await (const stored of readEach(system, [...ids])) {
       const job = ownJob(stored, this.terms.onBehalfOf ?? {});
       if (job === undefined || job.spec.flowId !== flowOfId(stored.id)) continue;
-      if (!hasFailed(job) || this.terms.isChosen?.(stored, job)) this.#retried.add(stored.id);
+      if (!hasFailed(job)) this.#retried.add(stored.id);
+      else if (this.terms.isChosen?.(stored, job)) {
+        (compensated.has(stored.id) ? this.#refused : this.#retried).add(stored.id);
+      }
     }
   }
 
@@ -220,6 +229,10 @@ export class Outlooks {
       (isAllowed ? null : "the key may not run all jobs of the flow");
     const whySkipped = state === "completed" ? NEEDLESS : why ?? SKIPPED;
     const by = isPlainRetry(this.terms) ? "compensate" : "all";
+    const idOf = (node: number) => flowJobId(flow.id, nodes[node]!.key);
+    const known = new Map<number, boolean>();
+    const isHeldUp = (node: number) =>
+      !this.terms.resumesFlow && known.getOrInsertComputed(node, () => isCompensated(flow, node));
     for (const id of ids) {
       const node = flow.graph.placeOf(id.slice(id.indexOf("/") + 1));
       if (node === undefined) continue;
@@ -236,29 +249,16 @@ export class Outlooks {
         status,
         keepsParents: edges.length > 0 && edges.every(({ policy }) => policy === "fail"),
         hasCallback: Boolean(callback),
-        hasSkipped: [...aftermath.reopened].some((one) => flow.nodes[one] === "s"),
+        isCompensated: isHeldUp(node),
+        compensatedBefore: failed.filter(isHeldUp).map(idOf),
         whyNoResume: status === "s" ? whySkipped : status === "n" ? why ?? REVOKED : why,
         started: [...new Set(started)],
         skippedCompensations: [...new Set(skipped)],
         isBlocked,
-        failedBefore: failed.map((one) => flowJobId(flow.id, nodes[one]!.key)),
+        failedBefore: failed.map(idOf),
       });
     }
   }
-}
-
-/** The command that selects such jobs again, as far as the request's filters still hold once the jobs have completed. */
-function retryOfSuch({ spec: { queue, name } }: JobState, { filter = {}, ids }: Terms): string {
-  const flowIds = new Set(ids?.map(flowOfId));
-  const flow = filter.flowId ?? (flowIds.size === 1 ? [...flowIds][0] : undefined);
-  const { scheduleId: schedule, tag, concurrencyKey } = filter;
-  const options = Object.entries(
-    { flow, schedule, tag, "concurrency-key": concurrencyKey, queue, name },
-  ).flatMap(([option, value]) => value === undefined ? [] : `--${option} ${shellWord(value)}`);
-  const isWider = NOT_REPEATED.some((field) => filter[field] !== undefined) ||
-    (ids !== undefined && flow === undefined);
-  const run = isWider ? "run this with the other filters that you have used" : "run";
-  return `${run}: orrery retry-all ${options.join(" ")} --state completed`;
 }
 
 function hasFailed({ state }: JobState): boolean {

@@ -1,7 +1,7 @@
 /**
  * ParentResults: finds the parents of a flow's job that were run again after the job had got their results.
  *
- * Intuition: a job has a copy of its parents' results. A retry with `resumeFlow` renews that copy, and any other warns.
+ * Intuition: a job has a copy of its parents' results. A retry renews that copy.
  * The result of a parent that is deleted, or hasn't completed again, stays as it was.
  * @module
  */
@@ -27,7 +27,7 @@ export interface ParentResults {
 export async function readParentResults(
   system: Pick<ActorSystem, "readAll">,
   job: JobState,
-  { resumesFlow, fromStart, fromStep, onBehalfOf = {} }: RetryOptions,
+  { fromStart, fromStep, onBehalfOf = {} }: RetryOptions,
 ): Promise<ParentResults> {
   const { flowId, parents: copy } = job.spec;
   if (flowId === undefined || copy === undefined) return { warnings: [] };
@@ -55,7 +55,7 @@ export async function readParentResults(
   if (!isChanged) return { warnings };
   // Otherwise the job is held, or was already retried by itself.
   const runsAgain = fromStart || fromStep || job.state === "failed" || job.state === "cancelled";
-  if (!resumesFlow || !runsAgain) {
+  if (!runsAgain) {
     return { warnings: [...warnings, `the flow ${FLOW_WARNINGS.oldResult}`] };
   }
   if (!fromStart) warnings.push(`the flow ${FLOW_WARNINGS.newResult}`);
@@ -68,7 +68,7 @@ export async function readNewParents(
   id: string,
   terms: RetryOptions,
 ): Promise<Pick<ParentResults, "parents">> {
-  if (!terms.resumesFlow || flowOfId(id) === undefined || !isJobId(id)) return {};
+  if (flowOfId(id) === undefined || !isJobId(id)) return {};
   const [stored] = await system.readAll([id]);
   const job = ownJob(stored, terms.onBehalfOf ?? {});
   const parents = job && (await readParentResults(system, job, terms)).parents;

@@ -8,7 +8,6 @@
 import { FLOW_KIND } from "../../../actors/flow/codec.ts";
 import { flowActorId } from "../../../actors/flow/ids.ts";
 import type { FlowMessage, FlowReply } from "../../../actors/flow/messages.ts";
-import type { RetryTime } from "../../../actors/flow/state.ts";
 import { refusalOfRetry } from "../../../actors/job/commands/retry.ts";
 import { reportIfBug } from "../../../runtime/caught_bug.ts";
 import { unanswered } from "../../../runtime/actor/unanswered.ts";
@@ -17,7 +16,7 @@ import type { Clock } from "../../../runtime/clock.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { unknownAfter } from "../bulk/refusals.ts";
 import { mapConcurrently } from "../concurrently.ts";
-import type { CommandOutcome, JobRecord, RequestedBy, RetryOptions, Unmet } from "../requests.ts";
+import type { CommandOutcome, JobRecord, RetryOptions, Unmet } from "../requests.ts";
 import { Outlooks, type Resumption } from "./outlook.ts";
 import { readNewParents } from "./parent_results.ts";
 
@@ -33,7 +32,8 @@ type Resumed = { readonly kind: "resumed" } | Unmet;
 
 export interface ResumedJob extends Resumption {
   readonly id: string;
-  readonly time?: RetryTime;
+  /** It starts at this time instead of now. */
+  readonly atMs?: number | undefined;
   /** As in `JobToResume`. */
   readonly parents?: string | undefined;
 }
@@ -70,10 +70,9 @@ export async function retryInFlow(
     const reply = refusalOfRetry(before.job, {})?.reply;
     if (reply?.kind === "refused") return reply;
   }
-  const time = terms.keepsTime ? { keepsTime: true } : {};
   const resumed = await resume(
     system,
-    [await withNewParents(system, { id, ...resumption, time }, terms)],
+    [await withNewParents(system, { id, ...resumption }, terms)],
     terms,
   );
   if (resumed.kind !== "resumed") return resumed;
@@ -85,7 +84,7 @@ export async function retryInFlow(
 export async function resumeFlows(
   system: System,
   jobs: readonly ResumedJob[],
-  asked: RequestedBy,
+  asked: RetryOptions,
 ): Promise<ReadonlyMap<string, Unmet>> {
   const unmet = new Map<string, Unmet>();
   await mapConcurrently([...new Set(jobs.map(({ flowId }) => flowId))], async (flowId) => {
@@ -114,7 +113,7 @@ export async function resumeFlows(
 async function* partsOf(
   system: System,
   jobs: readonly ResumedJob[],
-  asked: RequestedBy,
+  asked: RetryOptions,
 ): AsyncGenerator<readonly ResumedJob[]> {
   const [renewed, others]: [ResumedJob[], ResumedJob[]] = [[], []];
   let chars = 0;
@@ -132,29 +131,31 @@ async function* partsOf(
 async function withNewParents(
   system: System,
   job: ResumedJob,
-  asked: RequestedBy,
+  asked: RetryOptions,
 ): Promise<ResumedJob> {
   if (job.retry !== "by-flow" || !job.keepsParents) return job;
-  return { ...job, ...await readNewParents(system, job.id, { ...asked, resumesFlow: true }) };
+  return { ...job, ...await readNewParents(system, job.id, asked) };
 }
 
 /** `jobs` are of one flow and one request. */
 async function resume(
   system: Pick<ActorSystem, "ref">,
   jobs: readonly ResumedJob[],
-  { by }: RequestedBy,
+  { by, resumesFlow }: RetryOptions,
 ): Promise<Resumed> {
   const { flowId, retry } = jobs[0]!;
   const outcome = await system.ref<FlowMessage, FlowReply>(FLOW_KIND, flowActorId(flowId)).ask({
     kind: "resume",
-    jobs: jobs.map(({ id, retry, time = {}, parents }) => ({
+    jobs: jobs.map(({ id, retry, atMs, parents }) => ({
       id,
-      ...(retry === "by-flow" && { retry: time }),
+      ...(retry === "by-flow" &&
+        { retry: { keepsTime: true, ...(atMs !== undefined && { atMs }) } }),
       ...(parents !== undefined && { parents }),
     })),
     ...(by !== undefined && { by }),
+    ...(!resumesFlow && { unlessCompensated: true }),
   }).then((answer) => answer.kind === "replied" ? answer : unanswered(answer), unknownAfter);
-  let why = "it didn't answer, so retry the job with no option but resumeFlow (--resume-flow)";
+  let why = "it didn't answer, so repeat the retry without options";
   if (outcome.kind === "replied") {
     if (outcome.reply.kind !== "refused") return { kind: "resumed" };
     why = outcome.reply.why;

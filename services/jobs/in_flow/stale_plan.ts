@@ -53,7 +53,7 @@ export async function stalePlanWarnings(
 export async function followerWarnings(
   system: System & Pick<ActorSystem, "journal">,
   { id, job }: { readonly id: ActorId; readonly job: JobState },
-  { fromStart, fromStep, resumesFlow }: RetryOptions,
+  { fromStart, fromStep }: RetryOptions,
 ): Promise<string[]> {
   const { flowId } = job.spec;
   const keepsSteps = async () =>
@@ -65,7 +65,7 @@ export async function followerWarnings(
   const flow = await readFlow(system, flowId);
   // A later callback takes its place.
   const isReplaced = id !== callbackId(flowId, flow?.run ?? 1) ||
-    resumesFlow && flow?.state === "failed";
+    flow?.state === "failed";
   if (isReplaced) return [];
   const isStale = summaryIn(job.spec, flowId) !== undefined && await keepsSteps();
   return isStale ? [`the flow ${FLOW_WARNINGS.newSummary}`] : [];

@@ -8,11 +8,6 @@ const JOBS_NAMED_MAX = 10;
 
 /** Each warning is built around one of these. */
 export const FLOW_WARNINGS = {
-  notResumed:
-    "won't go on without the option resumeFlow (--resume-flow), so later jobs stay skipped",
-  staysFailed:
-    "won't go on without the option resumeFlow (--resume-flow), so it keeps the job's failure, " +
-    "even if the job completes now",
   notResumable: "won't go on",
   started: "has already started after the failure, and is neither taken back nor repeated",
   keepsState:
@@ -23,13 +18,13 @@ export const FLOW_WARNINGS = {
     "yourself after a failure",
   oldResult:
     "has given this job the old result of a parent that was rerun since. To use the new one, retry " +
-    "the job with fromStart and resumeFlow: --from-start --resume-flow",
+    "the job with fromStart (--from-start) when it has ended, which gives it new idempotency keys",
   newResult:
     "gives this job the new result of a parent that was rerun, while any steps that the job keeps " +
     "were made with the old one",
   newSummary:
     "gives its callback a new summary, while the steps that the callback keeps were made with the " +
-    "old one. To repeat them, retry the callback with fromStart (--from-start)",
+    "old one. To repeat them, retry the callback with fromStart (--from-start), which gives it new idempotency keys",
   unfinishedParent:
     "has no new result for this job from a parent that was rerun, because that parent has not completed again",
   oldSummary:

@@ -75,7 +75,10 @@ export async function resumesFlows(visit: Visit): Promise<void> {
     const first = { job: { name: "parcel", queue: "chains", payload: "down" } };
     await send(client, "POST /flow", {
       id,
-      jobs: [first, { job: { name: "echo" }, dependsOn: ["parcel"] }],
+      jobs: [first, {
+        job: { name: "echo" },
+        dependsOn: [{ key: "parcel", onFailure: "compensate" }],
+      }],
     });
     await reach(id, "failed");
   }
@@ -85,7 +88,7 @@ export async function resumesFlows(visit: Visit): Promise<void> {
   };
   const resume = async (name: string, confirm: string) => {
     await page.getByRole("checkbox", { name: /^Resume the flow/ }).check();
-    await shows("won't go on", name);
+    await shows("despite a compensation", name);
     await click(confirm);
     await page.getByRole("dialog").waitFor({ state: "detached" });
   };

@@ -452,19 +452,12 @@ def test_the_manuals_examples(capsys: pytest.CaptureFixture[str]) -> None:
 
 
 @on_both
-def test_a_skipped_task_succeeds_only_when_its_chain_is_resumed(
-    caplog: pytest.LogCaptureFixture,
-) -> None:
+def test_a_skipped_task_succeeds_when_the_failed_one_is_retried() -> None:
     result = (mended.s(1) | add.s(2)).apply_async()
     with pytest.raises(orrery.JobNotCompletedError, match="once"):
         result.get(HANGS_AFTER_SECONDS)
-    (first := result.parent.job).retry()
-    assert result_of(first) == 1
-    assert (result.state, result.successful()) == ("FAILURE", False)
-    assert "won't go on" in caplog.text
-    with pytest.raises(orrery.JobNotCompletedError, match=f"failed.*{first.id} --resume-flow"):
-        result.get(HANGS_AFTER_SECONDS)
-    first.retry(resume_flow=True)
+    result.parent.job.retry()
+    until(result.successful)
     assert (result.get(HANGS_AFTER_SECONDS), result.state) == (3, "SUCCESS")
 
 
@@ -493,6 +486,8 @@ def test_a_flow_is_resumed_branch_by_branch(
     client = orrery.default_client()
     flow_id = client.submit_flow({"jobs": jobs, "callback": {"name": summarize}})["id"]
     assert states_after("~callback") == "failed failed skipped failed failed completed"
+    with pytest.raises(orrery.RefusedError, match="a compensation for this job has started"):
+        client.job(f"{flow_id}/a").retry()
     client.job(f"{flow_id}/a").retry(resume_flow=True)
     assert states_after("~callback-2") == "completed failed skipped completed skipped completed"
     with pytest.raises(orrery.RefusedError, match="has skipped this job"):

@@ -87,10 +87,10 @@ def test_a_signal_that_no_wait_takes_is_logged(
     result_of(job)
 
 
-def test_a_cancelled_job_can_keep_its_time_in_a_retry(rig: Rig) -> None:
+def test_a_cancelled_job_keeps_its_time_in_a_retry(rig: Rig) -> None:
     job = rig.client.submit("echo", 1, delay="1h")
     job.cancel()
-    assert job.retry(keep_time=True).state == "scheduled"
+    assert job.retry().state == "scheduled"
 
 
 def test_an_amended_payload_is_not_logged(rig: Rig) -> None:

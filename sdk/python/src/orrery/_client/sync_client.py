@@ -329,18 +329,17 @@ class JobHandle(Generic[R]):
         from_start: bool = False,
         accept_change: bool = False,
         resume_flow: bool = False,
-        keep_time: bool | None = None,
         from_step: str | None = None,
         from_turn: int | None = None,
         rerun_id: str | None = None,
         only_items: bool = False,
         only_failed: bool = False,
     ) -> Job:
-        """Runs a finished or held job again. `from_start` discards its steps and its checkpoint.
+        """Runs a finished or held job again.
 
+        `from_start` discards its steps and its checkpoint, and gives it new idempotency keys.
         With `accept_change`, a held job goes on although its code no longer fits its history.
-        With `resume_flow`, the flow or chain of a failed job goes on from it.
-        With `keep_time`, a job that was cancelled before it was due waits for its time.
+        Its flow or chain goes on; after a compensation only with `resume_flow`.
         `from_step` runs that step and all after it again, also in a waiting or completed job.
         `from_turn` picks a use of a repeated name. A job takes each `rerun_id` only once.
         `only_items` keeps the steps of other keys.
@@ -348,7 +347,7 @@ class JobHandle(Generic[R]):
         """
         rerun = {"fromStep": from_step, "fromTurn": from_turn, "rerunId": rerun_id}
         rerun |= {"onlyItems": only_items or None}
-        rerun |= {"onlyFailed": only_failed or None, "keepTime": keep_time}
+        rerun |= {"onlyFailed": only_failed or None}
         if payload is not ...:
             payload = payload_for(self._handler, payload)
         return self._client._run(

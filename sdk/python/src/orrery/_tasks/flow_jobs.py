@@ -140,7 +140,7 @@ class FlowJob:
             return job
         message = (
             f"it was retried without its flow, so job {self._flow_id}/{self._key} has not run."
-            f" To go on, run: orrery retry {job.id} --resume-flow"
+            f" To go on, run: orrery retry {job.id}"
         )
         error = {"name": "FlowNotResumed", "message": message}
         return replace(job, state=node["state"], result=None, error=error)

@@ -25,6 +25,11 @@ _RUNS_AFTER = {
     "compensate": ("failed", "cancelled"),
 }
 _STATES = ("waiting", "active", *_RUNS_AFTER["ignore"])
+_UNSTARTED = ("waiting", "skipped")
+_COMPENSATED = (
+    "a compensation for this job has started, so the flow would go on with work that was taken"
+    " back. Only if you have reversed the compensation, or it does no harm, retry with resume_flow"
+)
 _FAILED = _RUNS_AFTER["compensate"]
 _FAILED_LISTED_MAX = 100
 
@@ -106,15 +111,14 @@ class Flow:
             wish.retry_alone()
             return []
         why = self._why_no_resume(node)
-        if wish.resumes_flow and why is None:
+        if why is None:
+            if not wish.resumes_flow and _is_compensated(node):
+                raise Refusal(409, _COMPENSATED)
             return self._resume(node, job, wish)
-        if wish.resumes_flow and why and (self._state != "completed" or node.state == "skipped"):
+        if node.state == "skipped" or (wish.resumes_flow and self._state != "completed"):
             raise Refusal(409, why)
         wish.retry_alone()
-        has_skipped = any(one.state == "skipped" for one in self._nodes.values())
-        effect = "later jobs stay skipped" if has_skipped else "it keeps the job's failure"
-        reason = f", because {why}" if why else f" without resume_flow, so {effect}"
-        return [f"the flow {self.id} won't go on{reason}"]
+        return [f"the flow {self.id} won't go on, because {why}"]
 
     def view(self) -> dict[str, Any]:
         """The answer to `GET /flow/{id}`."""
@@ -307,6 +311,19 @@ def _is_named(node: _Node) -> bool:
     """Tells whether the callback lists it as failed. It does so with an expired job too."""
     error = node.job.error if node.job and node.state == "cancelled" else None
     return node.state == "failed" or (error or {}).get("name") == "JobExpired"
+
+
+def _is_compensated(failed: _Node) -> bool:
+    """Tells whether a compensation has started for it, or for a node that would run with it."""
+    left = [failed]
+    while left:
+        parent = left.pop()
+        for child in parent.children:
+            if child.parents[parent.key] == "compensate" and child.state not in _UNSTARTED:
+                return True
+            if child.state in ("skipped", "failed"):
+                left.append(child)
+    return False
 
 
 def _reopen(failed: _Node) -> list[str]:

@@ -183,10 +183,11 @@ class Jobs:
         job.payload, job.spent_before = payload or job.payload, job.counted
         job.postponements, job.setbacks = Postponements(), []
         job.finished_ms = job.error = job.progress = None
-        job.is_cancelling, job.expires_ms = False, math.inf
+        is_early = job.started_ms is None and job.first_due_ms > job.agenda.now_ms
+        job.is_cancelling, job.expires_ms = False, job.expires_ms if is_early else math.inf
         self._finished.remove(job)
         self._revive(job)
-        job.schedule(job.agenda.now_ms)
+        job.schedule(job.first_due_ms if is_early else job.agenda.now_ms)
 
     def continue_as_new(self, job: StoredJob, payload: str, unread: list[dict[str, str]]) -> None:
         earlier = job.history
