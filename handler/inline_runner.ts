@@ -19,7 +19,8 @@ import { failureOf } from "./attempt/failure.ts";
 import { encodeResult } from "./attempt/json.ts";
 import { type BigIntChoice, parseValue } from "../runtime/json/values.ts";
 import type { ContextParts } from "./attempt/parts.ts";
-import { asAttempt } from "./attempt/running_attempt.ts";
+import { isInAwaitedStep } from "./steps/scope.ts";
+import { asAttempt, ofAttempt } from "./attempt/running_attempt.ts";
 import type { CodeSpans } from "./attempt/spans.ts";
 import { type Lap, Stopwatch } from "./attempt/stopwatch.ts";
 import type { HandlerContext } from "./define.ts";
@@ -151,8 +152,13 @@ export class InlineRunner {
     };
     this.#attempts.set(order.key.token, attempt);
     this.#startTimeout(attempt);
-    const running = { jobId: order.key.jobId, attempt: order.key.attempt, after: this.#after };
-    const begin = () => this.#stopwatch.start((lap) => this.#call(attempt, code, lap));
+    const running = {
+      jobId: order.key.jobId,
+      attempt: order.key.attempt,
+      after: this.#after,
+      isInAwaitedStep,
+    };
+    const begin = () => this.#stopwatch.start((lap) => this.#awaitHandler(attempt, code, lap));
     const call = () => around(() => asAttempt(running, begin));
     const spans = this.#spans;
     // Also for one that is not traced, because the runner may have been made within another trace.
@@ -187,7 +193,7 @@ export class InlineRunner {
   }
 
   /** Never rejects. */
-  async #call(attempt: InlineAttempt, code: InlineCode, lap: Lap): Promise<void> {
+  async #awaitHandler(attempt: InlineAttempt, code: InlineCode, lap: Lap): Promise<void> {
     const { run, bigint, retry } = code;
     let outcome: AttemptOutcome;
     let ctx: HandlerContext | undefined;
@@ -250,7 +256,7 @@ export class InlineRunner {
       idempotencyKey: idempotencyKeyOf(attempt.order),
     };
     return createContext(facts, {
-      signal: () => (attempt.controller ??= new AbortController()).signal,
+      signal: () => ofAttempt((attempt.controller ??= new AbortController()).signal),
       spans: trace && this.#spans,
       bigint,
       unwind,

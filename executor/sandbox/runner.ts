@@ -13,7 +13,8 @@
 import { SubmissionRefused } from "../../actors/job/submitting/submit_call.ts";
 import { AsyncStorage } from "../../handler/attempt/async_storage.ts";
 import { afterRealTime } from "../../handler/attempt/real_timer.ts";
-import { asAttempt } from "../../handler/attempt/running_attempt.ts";
+import { isInAwaitedStep } from "../../handler/steps/scope.ts";
+import { asAttempt, ofAttempt } from "../../handler/attempt/running_attempt.ts";
 import { attemptOf, createContext } from "../../handler/attempt/context.ts";
 import { cut } from "../../handler/attempt/error_report.ts";
 import { failureOf } from "../../handler/attempt/failure.ts";
@@ -215,8 +216,13 @@ export class Runner {
     this.#load++;
     this.#begun++;
     this.#table.enter(slot);
-    const running = { jobId: order.jobId, attempt: order.attempt, after: afterRealTime };
-    const begin = () => this.#stopwatch.start((lap) => this.#call(attempt, lap));
+    const running = {
+      jobId: order.jobId,
+      attempt: order.attempt,
+      after: afterRealTime,
+      isInAwaitedStep,
+    };
+    const begin = () => this.#stopwatch.start((lap) => this.#awaitHandler(attempt, lap));
     const call = () => this.#context.run(attempt, () => asAttempt(running, begin));
     if (this.#spans === undefined) call();
     else this.#spans.within(order.traceparent, call);
@@ -224,7 +230,7 @@ export class Runner {
   }
 
   /** Never rejects. Synchronous up to the handler's first pause. */
-  async #call(attempt: LiveAttempt, lap: Lap): Promise<void> {
+  async #awaitHandler(attempt: LiveAttempt, lap: Lap): Promise<void> {
     let outcome: AttemptOutcome;
     try {
       const handler = this.#handlers.get(attempt.order.name);
@@ -403,6 +409,7 @@ function failed(
 /** Created late: most handlers never read their signal. */
 function controllerOf(attempt: LiveAttempt): AbortController {
   const controller = new AbortController();
+  ofAttempt(controller.signal);
   if (attempt.stopped) controller.abort(attempt.stopped);
   return controller;
 }

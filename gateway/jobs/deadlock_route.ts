@@ -22,11 +22,14 @@ const answerSchema = z.strictObject({
   }),
 }).meta({ id: "DeadlockChecked" });
 
+/** Each waiting attempt asks once a second. */
+const BUCKET = { name: "deadlock checks", rate: { requests: 500, perMs: 1_000, burst: 1_000 } };
+
 export function deadlockRoute(deadlocks: Pick<Deadlocks, "check">): Route {
   return route({
     method: "POST",
     path: "/job/{id}/deadlock-check",
-    access: { scope: "read", over: "queues" },
+    access: { scope: "read", over: "queues", ownBucket: BUCKET },
     id: "checkDeadlock",
     tag: "jobs",
     summary: "Check that a running job can go on although it waits for other jobs",

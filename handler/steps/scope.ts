@@ -11,6 +11,7 @@ import type { JobRequestCall, SubmitCall } from "../../actors/job/submitting/sub
 import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
 import { AsyncStorage } from "../attempt/async_storage.ts";
 import { AbortController, Error, JSON, Promise } from "../attempt/primordials.ts";
+import type { Listeners } from "../waits/watched.ts";
 import { keyOf } from "../../actors/job/attempt/keys.ts";
 
 export class StepTimeoutError extends Error {
@@ -26,6 +27,8 @@ interface Place {
   readonly tries: number;
   readonly order: CallOrder;
   readonly keepsLateResult?: boolean | undefined;
+  /** Of the step's promise. */
+  readonly listeners?: Listeners;
 }
 
 /** What a step's try, or a handler's code outside of steps, can know of a stop (late_results.ts). */
@@ -54,7 +57,13 @@ interface Timeout {
 
 const current = new AsyncStorage<StepScope>();
 
+/** Tells whether the calling code is in a step that holds up its handler for as long as it takes (deadlock.DL3). */
+export function isInAwaitedStep(): boolean {
+  return current.getStore()?.withOuter.every((scope) => scope.isAwaitedWithoutLimit) ?? false;
+}
+
 export class StepScope {
+  readonly #listeners: Listeners | undefined;
   readonly outer: StepScope | undefined;
   readonly name: string;
   readonly turn: number;
@@ -90,11 +99,14 @@ export class StepScope {
   #controller: AbortController | undefined;
   #signal: AbortSignal | undefined;
 
-  constructor({ owner, outer, name, turn, tries, order, keepsLateResult = false }: Place) {
+  constructor(
+    { owner, outer, name, turn, tries, order, listeners, keepsLateResult = false }: Place,
+  ) {
     this.keepsLateResult = keepsLateResult;
     this.order = order;
     this.#owner = owner;
     this.outer = outer;
+    this.#listeners = listeners;
     this.name = name;
     this.turn = turn;
     this.tries = tries;
@@ -168,9 +180,15 @@ export class StepScope {
     return attempt.aborted ? attempt : undefined;
   }
 
+  get isAwaitedWithoutLimit(): boolean {
+    return this.#controller === undefined && (this.#listeners?.awaits ?? 0) > 0;
+  }
+
   async run(fn: () => unknown): Promise<unknown> {
     try {
-      return await current.run(this, async () => await fn());
+      return await current.run(this, async function awaitStep() {
+        return await fn();
+      });
     } finally {
       this.isOpen = false;
     }

@@ -450,6 +450,7 @@ export class Steps {
         tries: ++tries,
         order: call.order,
         keepsLateResult: call.keepsLateResult,
+        listeners,
       });
       const perform = () => this.#perform(call, scope, failures + 1);
       const end = await (spans === undefined ? perform() : spans.step(name, perform));

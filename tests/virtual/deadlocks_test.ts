@@ -1,7 +1,9 @@
 /** A handler that waits for another job's result goes on, or gets an error at once (deadlock.DL1, deadlock.DL2). */
 import assert from "node:assert/strict";
 import { defineJob, type HandlerContext } from "../../mod.ts";
+import { createClient, type JobHandle } from "../../sdk/typescript/client.ts";
 import { createTestNode, type TestNode } from "../../testing.ts";
+import { commandNode } from "../support/command_node.ts";
 
 type Client = TestNode["client"];
 
@@ -139,3 +141,115 @@ Deno.test("a handler that only waits for a deadlocked one is not the one that is
   const [result] = await run(1);
   assertOneRefusal(result as unknown[], /the 1 that its queue allows/);
 });
+
+type Wait = (job: JobHandle, ctx: HandlerContext, work: Promise<unknown>) => Promise<unknown>;
+
+/** Its handler has the only slot while it does `wait` for a job of `part`. `work` takes until `finish`. */
+async function waitingWith(wait: Wait) {
+  const { promise: work, resolve } = Promise.withResolvers<string>();
+  const { node, client } = waitingNode(
+    async (client, ctx) => await wait(await client.submit("part", 1), ctx, work),
+    1,
+  );
+  const job = await client.submit("sync", null);
+  const resultAfter = async (span: string) => (await node.pass(span), (await job.get()).result);
+  return { resultAfter, finish: () => resolve("went on") };
+}
+
+const BLOCKING: Record<string, Wait> = {
+  "with the handler's signal": (job, { signal }) => job.result({ signal }),
+  "in Promise.all": (job) => Promise.all([job.ended(), job.result().then(String)]),
+  "in a step": (job, ctx) => ctx.step("wait", () => job.result({ signal: ctx.signal })),
+  "that was begun in the background": async (job) => {
+    const result = job.result();
+    await job.get();
+    return await result;
+  },
+};
+
+for (const [title, wait] of Object.entries(BLOCKING)) {
+  Deno.test(`a wait ${title} is refused at once`, async () => {
+    const { resultAfter } = await waitingWith(wait);
+    assert.match(String(await resultAfter("3s")), /the 1 slots of its node/);
+  });
+}
+
+const RACES: Record<string, Wait> = {
+  "Promise.race": (job, _, work) => Promise.race([job.result().then(String), work]),
+  "Promise.any": (job, _, work) => Promise.any([job.ended(), work]),
+  "a race of its step": (job, ctx, work) =>
+    Promise.race([ctx.step("wait", () => job.result()), work]),
+  "a promise of its own": (job, _, work) =>
+    new Promise((resolve, reject) => {
+      job.result().then(resolve, reject);
+      work.then(resolve);
+    }),
+};
+
+for (const [title, wait] of Object.entries(RACES)) {
+  Deno.test(`a wait goes on beside other work in ${title}`, async () => {
+    const { resultAfter, finish } = await waitingWith(wait);
+    assert.equal(await resultAfter("30s"), null);
+    finish();
+    assert.equal(await resultAfter("1s"), "went on");
+  });
+}
+
+Deno.test("a wait in the background gets its result after its handler has ended", async () => {
+  let later: Promise<unknown> | undefined;
+  const { resultAfter, finish } = await waitingWith((job, _, work) => {
+    later = job.result().catch(String);
+    return work;
+  });
+  await resultAfter("30s");
+  finish();
+  assert.equal(await resultAfter("2s"), "went on");
+  assert.equal(await later, 1);
+});
+
+Deno.test("a wait with a signal of its own lasts until that aborts", async () => {
+  const limit = new AbortController();
+  const { resultAfter } = await waitingWith((job) => job.result({ signal: limit.signal }));
+  assert.equal(await resultAfter("2m"), null);
+  limit.abort("too late");
+  assert.equal(await resultAfter("1s"), "too late");
+});
+
+Deno.test("a wait that may or may not hold up its handler is refused after a minute", async () => {
+  const { resultAfter } = await waitingWith(RACES["Promise.race"]!);
+  assert.equal(await resultAfter("58s"), null);
+  assert.match(String(await resultAfter("5s")), /the 1 slots of its node/);
+});
+
+for (const [status, asksAgain] of [[403, false], [404, false], [503, true]] as const) {
+  Deno.test(`an attempt whose checks get ${status} ${asksAgain ? "asks again" : "stops asking"}`, async () => {
+    let checks = 0;
+    const { client, send, pass } = commandNode(
+      {
+        part: () => 1,
+        async sync() {
+          for (const delay of [2_500, 2_500]) {
+            await (await own.submit("part", 1, { delay })).result();
+          }
+        },
+      },
+      {},
+      { patienceMs: 5 },
+    );
+    const own: Client = createClient({
+      url: "http://localhost",
+      fetch(input, init) {
+        if (!String(input).endsWith("/deadlock-check")) return send(input, init);
+        checks++;
+        const headers = { "content-type": "application/problem+json" };
+        return Promise.resolve(
+          Response.json({ type: "x", title: "No", status }, { status, headers }),
+        );
+      },
+    });
+    const job = await client.submit("sync", null);
+    await pass("10s");
+    assert.equal((await job.get()).state, "completed");
+    assert.equal(Math.min(checks, 2), asksAgain ? 2 : 1);
+  });
+}

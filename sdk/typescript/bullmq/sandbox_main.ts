@@ -62,11 +62,11 @@ async function exitAfterJob(): Promise<void> {
 }
 
 function start(message: Start): Promise<void> {
-  if (message.running === undefined) return run(message);
-  return asAttempt({ ...message.running, after: afterRealTime }, () => run(message));
+  if (message.running === undefined) return awaitHandler(message);
+  return asAttempt({ ...message.running, after: afterRealTime }, () => awaitHandler(message));
 }
 
-async function run({ url, job, token }: Start): Promise<void> {
+async function awaitHandler({ url, job, token }: Start): Promise<void> {
   const own = cancellation = new AbortController();
   try {
     processor ??= await load(url);

@@ -102,7 +102,11 @@ export class JobHandle<Payload = unknown, Result = unknown> {
    * So it does, like `ended`, if this handle is from the submission of a signal. In a handler, both reject with a
    * `RefusedError` of the kind `deadlock` if the job can't end while that handler waits: use `ctx.call` there.
    */
-  async result(options: CallOptions = {}): Promise<Result> {
+  result(options: CallOptions = {}): Promise<Result> {
+    return this.#checked(options, (options) => this.#result(options));
+  }
+
+  async #result(options: CallOptions): Promise<Result> {
     const job = await this.#ended(options, assertValues).catch(async (error) => {
       if (!(error instanceof RefusedError && error.status === 404)) throw error;
       // A job without retention is gone, but the node has remembered its result.
@@ -117,23 +121,21 @@ export class JobHandle<Payload = unknown, Result = unknown> {
 
   /** The job when it is over, however it ended (client.H1). */
   ended(options: CallOptions = {}): Promise<Job<Payload, Result>> {
-    return this.#ended(options);
+    return this.#checked(options, (options) => this.#ended(options));
+  }
+
+  /** Its promise must be the one that the caller gets. */
+  #checked<Value>(
+    { signal }: CallOptions,
+    wait: (options: CallOptions) => Promise<Value>,
+  ): Promise<Value> {
+    const terms = { requester: this.#requester, id: this.id, signal };
+    return unlessDeadlocked(terms, (signal) => wait(signal ? { signal } : {}));
   }
 
   /** `check` sees the job whenever it is polled, which is the only way for a key that only observes. */
   async #ended(options: CallOptions, check?: (job: Job) => void): Promise<Job<Payload, Result>> {
     if (this.#submission?.isSignal) throw new TypeError(NO_ANSWER);
-    const wait = { requester: this.#requester, id: this.id, signal: options.signal };
-    return await unlessDeadlocked(
-      wait,
-      (signal) => this.#waitForEnd(signal ? { signal } : {}, check),
-    );
-  }
-
-  async #waitForEnd(
-    options: CallOptions,
-    check?: (job: Job) => void,
-  ): Promise<Job<Payload, Result>> {
     let exists = this.#submission !== undefined;
     for (;;) {
       const outcome = await endWatcherOf(this.#requester).wait(this.id, options.signal);

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"testing"
+	"time"
 
 	"orrery"
 )
@@ -31,4 +32,37 @@ func TestAWaitForAResultIsRefusedIfItsHandlerHasTheOnlySlot(t *testing.T) {
 
 func TestAWaitForAResultGoesOnWithAFreeSlot(t *testing.T) {
 	equal(t, newScene(t).awaitPart(2), "part")
+}
+
+func TestAWaitWithADeadlineEndsThereAlthoughItsHandlerHasTheOnlySlot(t *testing.T) {
+	s := newScene(t)
+	s.slots = 1
+	part := s.child("part")
+	s.start(func(ctx context.Context) (string, error) {
+		job := must(part.Submit(ctx, s.client, "", nil))
+		ctx, cancel := context.WithTimeout(ctx, 1500*time.Millisecond)
+		defer cancel()
+		if _, err := job.Result(ctx); !errors.Is(err, context.DeadlineExceeded) {
+			return "", err
+		}
+		return "", nil
+	})
+	s.completes("part")
+}
+
+func TestAWaitInTheBackgroundGetsItsResultAfterItsHandlerHasEnded(t *testing.T) {
+	s := newScene(t)
+	s.slots = 1
+	part := s.child("part")
+	later := make(chan error, 1)
+	s.start(func(ctx context.Context) (string, error) {
+		job := must(part.Submit(ctx, s.client, "", nil))
+		go func() {
+			_, err := job.Result(context.WithoutCancel(ctx))
+			later <- err
+		}()
+		time.Sleep(1500 * time.Millisecond)
+		return "", nil
+	})
+	equal(t, <-later, nil)
 }

@@ -1,8 +1,10 @@
 """A handler that waits for another job's result goes on, or gets an error that names `ctx.call`."""
 
 import asyncio
+import contextvars
 import uuid
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 import pytest
@@ -50,6 +52,34 @@ def test_one_of_the_waits_that_take_all_slots_is_refused(way: str) -> None:
         assert_refused(refused, "the 2 slots of its worker")
         assert result_of(completed) == [0, 1]
         assert result_of(sync.delay()) == [0, 1], "a slot is free"
+
+
+@pytest.mark.parametrize("way", ["timeout", "asyncio.timeout", "wait_for", "task", "thread"])
+def test_a_wait_with_a_time_limit_or_in_the_background_is_not_refused(way: str) -> None:
+    part = task(echo)
+
+    def wait() -> Any:
+        job = part.delay(1)
+        if way == "timeout":
+            return job.result(1.5)
+        context = contextvars.copy_context()
+        return threads.submit(context.run, job.result).result(1.5)
+
+    async def await_result() -> Any:
+        async with orrery.AsyncClient() as client:
+            job = client.job(part.delay(1).id)
+            if way == "wait_for":
+                return await asyncio.wait_for(asyncio.gather(job.result()), 1.5)
+            if way == "task":
+                background = asyncio.create_task(job.result())
+                await asyncio.sleep(1.5)
+                raise TimeoutError if background.cancel() else AssertionError("it was refused")
+            async with asyncio.timeout(1.5):
+                return await job.result()
+
+    sync = task(wait if way in ("timeout", "thread") else await_result)
+    with orrery.Worker([part, sync], concurrency=1), ThreadPoolExecutor(1) as threads:
+        assert "TimeoutError" in str(failure_of(sync.delay()))
 
 
 def test_a_wait_for_a_job_of_another_worker_goes_on() -> None:

@@ -15,10 +15,15 @@ def is_in_task_group(task: asyncio.Task[Any] | None) -> bool:
 
 def forgotten_tasks(main: asyncio.Task[Any] | None) -> list[object]:
     """The running task, and the tasks and futures that await it. Empty if `main` may await it."""
+    futures = awaiting_futures()
+    is_known = all(hasattr(future, "_callbacks") for future in futures)
+    return futures if is_known and main not in futures else []
+
+
+def awaiting_futures() -> list[object]:
+    """The running task, and the tasks and futures that await it; None for an unknown one."""
     futures: list[object] = [asyncio.current_task()]
     for future in futures:
-        if future is main or not hasattr(future, "_callbacks"):
-            return []
         waiters = [one for callback in _callbacks_of(future) for one in _woken_by(callback)]
         futures.extend(one for one in waiters if one not in futures)
     return futures
