@@ -52,11 +52,11 @@ export function createGateway(services: GatewayServices, options: GatewayOptions
   const unexpected = (error: unknown, where: string): void =>
     log("error", "a request failed unexpectedly", { event: "request.failed", where, error });
 
-  const { security, audit, routed, declaredRetry } = options;
+  const { security, audit, routed } = options;
   const dispatch = (request: Request, connection?: Connection) => app.fetch(request, connection);
   const bodies = new BodyReader(bodyDeadlines);
   const parts = { audit, limits, lifecycle, streams, bodies, idle, unexpected, dispatch };
-  const guard = new Guard(services, { security, clock, declaredRetry });
+  const guard = new Guard(services, { security, clock });
   const { bodyBytesMax } = limits;
   const memory = { budget: options.memory, deadlines: bodyDeadlines };
   const common = { guard, clock, audit, bodies, bodyBytesMax, unexpected, routed, ...memory };

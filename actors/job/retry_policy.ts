@@ -49,28 +49,14 @@ export function handlerPolicy(rules: RetryRules): RetryPolicy {
   return withOrigin(policyOf(rules), "handler");
 }
 
-/** The rules of its handler that a job loses, because it has its own `policy`, and was `given` nothing for them. */
-export function droppedRules(
-  handler: RetryRules,
-  given: JobRules,
-  policy: RetryPolicy,
-): (keyof RetryRules)[] {
-  if (!isOwn(policy) || policy.attempts === 1) return [];
-  const wanted = policyOf(handler);
-  return (Object.keys(handler) as (keyof RetryRules)[]).filter((rule) => {
-    if (!RETRY_RULES.includes(rule)) return false;
-    const field = fieldOf(rule);
-    return given[rule] === undefined && !followsHandler(policy, rule) &&
-      `${wanted[field]}` !== `${policy[field]}`;
-  });
-}
-
-/** `policy` in place of `before`: from now on the job's own, unless it is the same. A rule in `changes` is no longer inherited. */
+/** `policy` in place of `before`: a rule in `changes` is the job's own from now on, and the others stay whose they were. */
 export function changedPolicy(
   before: RetryPolicy,
-  { inherited: all = [], ...policy }: RetryPolicy,
+  { inherited: _, ...policy }: RetryPolicy,
   changes: Partial<RetryPolicy>,
 ): RetryPolicy {
+  if (Object.keys(changes).length === 0) return before;
+  const all = RETRY_RULES.filter((rule) => followsHandler(before, rule));
   const inherited = changes.inherited ?? all.filter((rule) => !(fieldOf(rule) in changes));
   if (isSame(before, policy) && `${inherited}` === `${before.inherited ?? []}`) return before;
   return withOrigin({ ...policy, ...(inherited.length > 0 && { inherited }) }, "job");

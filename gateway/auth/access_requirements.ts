@@ -6,7 +6,6 @@
  */
 import { Problem } from "../http/problem.ts";
 import { isObserver, type Principal, type Scope } from "../../services/access/permissions.ts";
-import type { KnownHandlers } from "../schemas/request_warnings.ts";
 import type { CallerServices } from "../../services/access/caller.ts";
 import type { RequestRate } from "../../services/rates/token_bucket.ts";
 
@@ -26,6 +25,8 @@ export type AccessRequirement =
     readonly over: "queues" | "cluster";
     readonly or?: Scope;
     readonly hasReserves?: true;
+    /** For requests that libraries send unasked: a key with a rate has this one for them, in a bucket of its own. */
+    readonly ownBucket?: { readonly name: string; readonly rate: RequestRate };
     readonly isObservable?: true;
   };
 
@@ -37,7 +38,7 @@ export interface OverRate {
 }
 
 /** Who asks, with the services that he may use: a route cannot reach by mistake what he must not. */
-export interface Caller extends CallerServices, KnownHandlers {
+export interface Caller extends CallerServices {
   readonly principal: Principal;
   /** Only routes with `hasReserves` get such a caller. */
   readonly overRate?: OverRate;

@@ -24,7 +24,6 @@ import {
   unauthorized,
 } from "./access_requirements.ts";
 import type { CallerServices } from "../../services/access/caller.ts";
-import type { DeclaredRetry } from "../../services/declarations/declarations.ts";
 import { readCredentials } from "./credentials.ts";
 import { NO_VALID_KEY } from "../../services/keys/key_cache.ts";
 import type { KeyRing } from "../../services/keys/key_ring.ts";
@@ -60,23 +59,17 @@ const SIGN_IN = signInFirst(SHOW_A_KEY.detail, { invalid: false });
 const UNKNOWN = unauthorized("the API key is not recognized", { invalid: true });
 const EXPIRED = unauthorized("the key has expired", { invalid: true });
 
-/** What handlers declare, for the warnings of answers. */
-interface Handlers {
-  readonly declaredRetry: DeclaredRetry;
-}
-
 /** Stands before the routes. `security` undefined: everyone may do everything. */
 export class Guard {
   readonly #services: CallerServices;
   readonly #security: Security | undefined;
   readonly #clock: Pick<Clock, "wallMs">;
-  readonly #handlers: Handlers;
   /** Made once per principal: they hold nothing of a request. */
   readonly #callers = new WeakMap<Principal, Caller>();
 
   constructor(
     services: CallerServices,
-    { security, clock, ...handlers }: Handlers & {
+    { security, clock }: {
       readonly security: Security | undefined;
       readonly clock: Pick<Clock, "wallMs">;
     },
@@ -84,7 +77,6 @@ export class Guard {
     this.#services = services;
     this.#security = security;
     this.#clock = clock;
-    this.#handlers = handlers;
   }
 
   /** The caller of a request to a route that asks for `access`, or why it is refused (auth.U1, auth.U2). */
@@ -136,13 +128,14 @@ export class Guard {
       const hasReserves = typeof access === "object" && access.hasReserves;
       return hasReserves ? this.#callerOverRate(known, limited) : new DeniedCaller(limited, known);
     };
-    const limited = this.#limit(known);
+    const own = typeof access === "object" && known.rate !== null ? access.ownBucket : undefined;
+    const limited = this.#limit(own ? { name: bucketOf(known, own.name), rate: own.rate } : known);
     return limited instanceof Promise ? limited.then(decide) : decide(limited);
   }
 
   #callerOverRate(principal: Principal, refusal: Problem): Caller {
     const take = async (bucket: string, rate = principal.rate) =>
-      await this.#limit({ name: JSON.stringify([principal.name, bucket]), rate }) === null;
+      await this.#limit({ name: bucketOf(principal, bucket), rate }) === null;
     return { ...this.#callerOf(principal), overRate: { refusal, take } };
   }
 
@@ -158,13 +151,11 @@ export class Guard {
     const known = this.#callers.get(principal);
     if (known !== undefined) return known;
     const { jobs, schedules, flows } = servicesFor(principal, this.#services);
-    const { declaredRetry } = this.#handlers;
     const caller: Caller = {
       jobs,
       schedules,
       flows,
       principal,
-      declaredRetry: (name) => declaredRetry(name, principal.namespaces),
       recheck: () => {
         if (principal.revoked?.aborted === true) return UNKNOWN;
         return this.#expired(principal) ? EXPIRED : this.#limit(principal);
@@ -185,6 +176,11 @@ function orSignIn(refusal: Problem, signIn: SignIn | undefined): Problem {
 }
 
 /** The refusal of a request that comes too early; null: it is in time. */
+/** The name of one of a key's further buckets. */
+function bucketOf({ name }: Principal, purpose: string): string {
+  return JSON.stringify([name, purpose]);
+}
+
 function rateLimitProblem(limited: RateExceeded | null): Problem | null {
   if (limited === null) return null;
   const { rate: { requests, perMs }, retryAfterMs } = limited;

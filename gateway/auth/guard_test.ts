@@ -37,7 +37,6 @@ Deno.test("Guard.authorize() answers at once for keys, and makes one caller of e
   const guard = new Guard(services, {
     security,
     clock,
-    declaredRetry: () => undefined,
   });
   const headers = new Headers({ "x-api-key": "root" });
   const first = guard.authorize(headers, { scope: "admin", over: "cluster" });
@@ -119,6 +118,20 @@ Deno.test("a stream of jobs that outlives its key is refused line by line", asyn
   assert.deepEqual([...jobs.records.keys()], ["a"]);
 });
 
+Deno.test("checks for deadlocks neither use up a key's rate, nor need it", async () => {
+  const { ask, as } = guarded(entry("ci", { rate: { requests: 1, perMs: 60_000, burst: 1 } }));
+  const check = async () =>
+    (await ask("POST /job/a/deadlock-check", { ...as("ci"), body: { attempt: 1, awaited: ["b"] } }))
+      .status;
+  const list = async () => (await ask("GET /jobs", as("ci"))).status;
+  assert.deepEqual([await check(), await list(), await list(), await check()], [
+    404,
+    200,
+    429,
+    404,
+  ]);
+});
+
 Deno.test("a key's rate is told with its refusal, and counts each job of a bulk request", async () => {
   const rate = { requests: 10, perMs: 60_000, burst: 10 };
   const { ask, as, jobs } = guarded(entry("ci", { rate }), entry("other"));
@@ -187,7 +200,6 @@ Deno.test("a caller that was let in is refused at the next check once its key is
   const guard = new Guard({ jobs, schedules, flows: {} as never }, {
     security,
     clock,
-    declaredRetry: () => undefined,
   });
   const caller = await guard.authorize(new Headers({ "x-api-key": "root" }), "known");
   assert.ok(!(caller instanceof DeniedCaller));

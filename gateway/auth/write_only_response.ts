@@ -9,7 +9,6 @@
  * @module
  */
 import type { Principal } from "../../services/access/permissions.ts";
-import { WITHOUT_PLACES } from "../../services/flows/first_places.ts";
 import { CANCELLED_WARNINGS } from "../../services/jobs/bulk/choice.ts";
 import type { Preview } from "../../services/jobs/bulk/dry_run.ts";
 import { namelessFlowWarnings } from "../../services/jobs/in_flow/warnings.ts";
@@ -55,7 +54,7 @@ function visibleOf(name: string, value: unknown): unknown {
   if (name === "warnings") {
     const warnings = [
       ...namelessFlowWarnings(value as string[]),
-      ...[...Object.values(REMOVAL_WARNINGS), ...CANCELLED_WARNINGS, WITHOUT_PLACES]
+      ...[...Object.values(REMOVAL_WARNINGS), ...CANCELLED_WARNINGS]
         .filter((text) => (value as string[]).includes(text)),
     ];
     return warnings.length > 0 ? warnings : undefined;

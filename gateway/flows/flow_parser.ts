@@ -71,7 +71,7 @@ export class FlowParser {
       const message = "a custom id and an Idempotency-Key can't be used together";
       return invalid([{ path: "id", message }]);
     }
-    const broken = [...upfrontErrorsOf(checked.value), ...retentionErrorsOf(checked.value)];
+    const broken = upfrontErrorsOf(checked.value);
     if (broken.length > 0) return invalid(broken.slice(0, FIELD_ERRORS_MAX));
     const shape = shapeOf(jobs, onFailure);
     if (shape instanceof Problem) return shape;
@@ -102,15 +102,15 @@ export class FlowParser {
   }
 
   /** Every job with its defaults; the callback's payload must have room for a member. */
-  #jobs({ jobs, callback }: FlowRequest, defaults: JobDefaults): {
+  #jobs({ jobs, callback, upfront = false }: FlowRequest, defaults: JobDefaults): {
     readonly jobs: readonly FlowJobPlan[];
     readonly callback: FlowJobPlan | null;
   } | Problem {
     const errors: FieldError[] = [];
     const made = jobs.map(({ job }, at) =>
-      jobOf(job, { defaults, path: `jobs[${at}].job.`, errors })
+      jobOf(job, { defaults, upfront, path: `jobs[${at}].job.`, errors })
     );
-    const told = callback && jobOf(callback, { defaults, path: "callback.", errors });
+    const told = callback && jobOf(callback, { defaults, upfront, path: "callback.", errors });
     if (errors.length > 0) return templateProblem(errors.slice(0, FIELD_ERRORS_MAX));
     const payload = told?.job.payload ?? "null";
     if (payload !== "null" && !payload.startsWith("{")) {
@@ -122,14 +122,16 @@ export class FlowParser {
 
 function jobOf(
   request: FlowJobRequest,
-  { defaults, path, errors }: {
+  { defaults, upfront, path, errors }: {
     readonly defaults: JobDefaults;
+    readonly upfront: boolean;
     readonly path: string;
     readonly errors: FieldError[];
   },
 ): FlowJobPlan | null {
   const made = jobTemplate(request, defaults);
-  if (made.ok) {
+  const broken = !made.ok ? made.errors : upfront ? [] : retentionErrorsOf(request, defaults);
+  if (made.ok && broken.length === 0) {
     return {
       job: defaults.mayBeShown
         ? withOwnOptions(made.template, request, { defaults, asShown: keptForFlow })
@@ -138,22 +140,25 @@ function jobOf(
       delayMs: request.delay ?? 0,
     };
   }
-  errors.push(...made.errors.map((error) => ({ ...error, path: `${path}${error.path}` })));
+  errors.push(...broken.map((error) => ({ ...error, path: `${path}${error.path}` })));
   return null;
 }
 
 const RETENTION_RULE = "must be at least three days in an ordinary flow, whose later jobs and " +
   "retries read this job: remove it and purge the jobs when the flow has ended, or use an upfront flow";
 
-function retentionErrorsOf({ jobs, callback, upfront }: FlowRequest): FieldError[] {
-  const errorsOf = (job: FlowJobRequest | undefined, path: string) =>
-    Object.entries(job?.retention ?? {})
-      .filter(([, ms = Infinity]) => ms < FLOW_JOB_KEPT_MIN_MS)
-      .map(([end]) => ({ path: `${path}.retention.${end}`, message: RETENTION_RULE }));
-  return upfront ? [] : [
-    ...jobs.flatMap(({ job }, at) => errorsOf(job, `jobs[${at}].job`)),
-    ...errorsOf(callback, "callback"),
-  ];
+/** For an ordinary flow. What the job would have without asking is no request: libraries send their handlers' defaults. */
+function retentionErrorsOf(
+  { retention, ...others }: FlowJobRequest,
+  defaults: JobDefaults,
+): FieldError[] {
+  return (["completed", "failed"] as const).flatMap((end) => {
+    const askedMs = retention?.[end] ?? Infinity;
+    if (askedMs >= FLOW_JOB_KEPT_MIN_MS) return [];
+    const plain = jobTemplate(others, defaults);
+    const isDefault = plain.ok && plain.template.retention[`${end}Ms`] === askedMs;
+    return isDefault ? [] : { path: `retention.${end}`, message: RETENTION_RULE, code: "invalid" };
+  });
 }
 
 /** The refusal of a flow that is too large to be looked at further; null when it is not. */

@@ -89,7 +89,7 @@ function createRoute(reader: FlowParser, valueBytesMax: number): Route {
       const asked = reader.parse(body, { idempotencyKey, traceId, ageS, caller: principal });
       if (asked instanceof Problem) return asked;
       const outcome = await flows.create(asked.plan, asked.naming);
-      return creationResult(outcome, flowWarnings(body, senderOf(caller, raw)));
+      return creationResult(outcome, flowWarnings(body, senderOf(raw)));
     },
   });
 }

@@ -20,7 +20,7 @@ import { logResponseSchema, purgedResponseSchema, stepsResponseSchema } from "./
 import { jobResponseSchema } from "./job_view.ts";
 import { eventLogExemption, jobExemption, markExemption } from "./remote_control.ts";
 import { jobId } from "../schemas/fields.ts";
-import { changeWarnings, senderOf } from "../schemas/request_warnings.ts";
+import { jobWarnings, senderOf } from "../schemas/request_warnings.ts";
 import { given } from "../schemas/validate.ts";
 import { payloadText, retryRequestSchema, templateProblem } from "./job_request.ts";
 import { jobChangesOf, jobUpdateSchema } from "./job_update_request.ts";
@@ -234,9 +234,7 @@ function updateRoute(clock: Clock, valueBytesMax: number): Route {
       const changes = jobChangesOf(body, { nowMs, valueBytesMax });
       if ("errors" in changes) return templateProblem(changes.errors);
       const outcome = await caller.jobs.update(id, changes);
-      const warnings = "record" in outcome
-        ? changeWarnings(sent, outcome.record.job.spec, senderOf(caller, raw))
-        : [];
+      const warnings = "record" in outcome ? jobWarnings(sent, senderOf(raw)) : [];
       return commandResult(outcome, { id, nowMs, warnings });
     },
   });

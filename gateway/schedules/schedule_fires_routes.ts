@@ -113,7 +113,7 @@ function previewRoute(reader: ScheduleParser, clock: Clock): Route {
       const warnings = [
         ...warningsOf(timing),
         ...preview.warnings ?? [],
-        ...scheduleWarnings(sent, senderOf(caller, raw)),
+        ...scheduleWarnings(sent, senderOf(raw)),
       ];
       return {
         next: preview.occurrences.map(occurrenceView),

@@ -66,7 +66,7 @@ function createRoute(reader: ScheduleParser): Route {
       if (asked instanceof Problem) return asked;
       return creationResult(
         await schedules.create(asked.spec, asked.id),
-        scheduleWarnings(sent, senderOf(caller, raw)),
+        scheduleWarnings(sent, senderOf(raw)),
       );
     },
   });
@@ -116,7 +116,7 @@ function putRoute(reader: ScheduleParser): Route {
       return replacementResult(
         await schedules.replace(id, asked.spec),
         id,
-        scheduleWarnings(sent, senderOf(caller, raw)),
+        scheduleWarnings(sent, senderOf(raw)),
       );
     },
   });

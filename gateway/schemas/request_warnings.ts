@@ -5,8 +5,6 @@
  * written it can tell, so the answer says it. A request that says nothing of the kind costs a few looks.
  * @module
  */
-import { droppedRules, type RetryRules } from "../../actors/job/retry_policy.ts";
-import type { JobSpec } from "../../actors/job/spec.ts";
 import {
   RETENTION_UNIT,
   retryMaxWarnings,
@@ -14,7 +12,6 @@ import {
   TIMEOUT_UNIT,
   unitWarnings,
 } from "../../runtime/duration.ts";
-import { jobShape } from "../jobs/job_request.ts";
 import { FIELD_ERRORS_MAX } from "../limits.ts";
 
 const NONE: readonly string[] = [];
@@ -36,25 +33,15 @@ interface Asked {
   readonly retention?: { readonly completed?: unknown; readonly failed?: unknown } | null;
 }
 
-/** What a caller may know about handlers. */
-export interface KnownHandlers {
-  /** The retry rules of this handler, if a node or a connected worker has it. */
-  declaredRetry(name: string): RetryRules | undefined;
-}
-
 /** Who has sent a request. */
-export interface Sender extends KnownHandlers {
+export interface Sender {
   /** Its numbers are made from typed durations, so a round one is no mistake. */
   readonly hasTypedDurations?: boolean;
 }
 
 /** Go's library sends a `time.Duration` as a number; Python's sends text. */
-export function senderOf(caller: KnownHandlers, { headers }: Request): Sender {
-  if (!headers.get("user-agent")?.startsWith("orrery-go/")) return caller;
-  return {
-    declaredRetry: (name) => caller.declaredRetry(name),
-    hasTypedDurations: true,
-  };
+export function senderOf({ headers }: Request): Sender {
+  return { hasTypedDurations: headers.get("user-agent")?.startsWith("orrery-go/") === true };
 }
 
 /** A part that whoever resolves an address on its way takes for a step through folders. */
@@ -102,34 +89,6 @@ export function jobWarnings(job: unknown, sender: Sender, at = ""): readonly str
     ...retryMaxWarnings(`${at}retry.max`, retry?.max),
     ...ofSpan(`${at}retention.completed`, retention?.completed, RETENTION_UNIT),
     ...ofSpan(`${at}retention.failed`, retention?.failed, RETENTION_UNIT),
-  ];
-}
-
-/** About a change that has made a job what `spec` says. */
-export function changeWarnings(
-  change: unknown,
-  spec: JobSpec,
-  sender: Sender,
-): readonly string[] {
-  return [
-    ...jobWarnings(change, sender),
-    ...retryWarnings((change as Asked).retry, spec, sender),
-  ];
-}
-
-/** `given` may not be validated yet. */
-function retryWarnings(
-  given: unknown,
-  { name, retry }: JobSpec,
-  sender: Sender,
-): readonly string[] {
-  const declared = given === undefined ? undefined : sender.declaredRetry(name);
-  const rules = declared && jobShape.retry.safeParse(given).data;
-  const dropped = declared && rules ? droppedRules(declared, rules, retry) : NONE;
-  if (dropped.length === 0) return NONE;
-  return [
-    `retry: a job's own rules replace all of its handler's, so this job doesn't get ${name}'s ` +
-    `${dropped.join(", ")}; repeat in retry what should still apply, or add inherit: true`,
   ];
 }
 

@@ -11,7 +11,7 @@ const DAYS = 'retention.completed: 1 is 1 millisecond; "1d" is 1 day';
 const JOB = { name: "mail", timeout: 30, retention: { completed: 1 } };
 const PLAIN = { name: "mail", timeout: "30ms", retention: { completed: 1_000, failed: 0 } };
 
-const SENDER = { declaredRetry: () => undefined };
+const SENDER = {};
 const warningsOf = (job: unknown) => jobWarnings(job, SENDER);
 
 Deno.test("jobWarnings() tells of numbers that hardly mean milliseconds, and of nothing else", () => {

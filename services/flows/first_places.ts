@@ -4,7 +4,7 @@
  * Intuition: the flow does this by itself a moment later. Only a job's first place counts, so both may do it. The
  * jobs of an upfront flow join when it releases them (order.T6), so there the answer only waits for that.
  *
- * Invariant: flow.FP1. No later submission overtakes a job without parents of an acknowledged flow, or the answer warns.
+ * Invariant: flow.FP1. No later submission overtakes a job without parents of an acknowledged flow.
  * @module
  */
 import { decodeFlow, FLOW_KIND } from "../../actors/flow/codec.ts";
@@ -19,6 +19,7 @@ import type { IsOrdered } from "../../actors/order/turns.ts";
 import { delay } from "../../runtime/async.ts";
 import { reportIfBug } from "../../runtime/caught_bug.ts";
 import type { Clock } from "../../runtime/clock.ts";
+import { Fault } from "../../runtime/fault.ts";
 import type { ActorId } from "../../runtime/ids.ts";
 import { ATOMIC_INSERTS_MAX } from "../../runtime/limits.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
@@ -32,33 +33,31 @@ export interface FirstPlacesDeps {
 }
 
 /** The pauses before the looks at an upfront flow, or at jobs that are being created, ms. */
-const PAUSES_MS = [5, 10, 20, 40, 80, 160, 320, 640, 1_280];
+const PAUSES_MS = [5, 10, 20, 40, 80, 160, 320, 640, 1_280, 1_280, 1_280];
 
-/** It shows no data, so a key that may not read gets it too. */
-export const WITHOUT_PLACES =
-  "some of the flow's first jobs have no place in their ordered keys yet, so jobs that you submit " +
-  "now may overtake them. That happens when a node is slow or doesn't answer. If their order " +
-  "matters, wait until they have started";
+const WITHOUT_PLACES = "the flow is stored, but some of its first jobs have no place in their " +
+  "ordered keys yet: repeat the request before you submit jobs that must follow them";
 
-/** (flow.FP1) Returns the warnings for the answer. */
+/** (flow.FP1) Rejects with a `Fault` whose outcome is unknown, so that the client asks again. */
 export async function takeFirstPlaces(
   deps: FirstPlacesDeps,
   { nodes, jobIds }: FlowPlan,
   { id, flow }: FlowRecord,
-): Promise<string[]> {
-  if (flow.state !== "running") return [];
+): Promise<void> {
+  if (flow.state !== "running") return;
   const first = nodes.flatMap(({ job, key }, at) =>
     job.concurrencyKey !== null && deps.isOrdered(job.queue) &&
       flow.spec.nodes[at]?.edges.length === 0
       ? { key, at }
       : []
   );
-  if (first.length === 0) return [];
+  if (first.length === 0) return;
   const placing = jobIds === undefined
     ? haveJoined(deps, id, first.map(({ key }) => flowJobId(id, key)))
     : areReleased(deps, id, first.map(({ at }) => at));
   // The flow is stored, so a fault must not look like a refusal.
-  return await placing.catch(reportIfBug) ? [] : [WITHOUT_PLACES];
+  if (await placing.catch(reportIfBug)) return;
+  throw new Fault("flow.submit", "timeout", { message: WITHOUT_PLACES });
 }
 
 async function areReleased(

@@ -102,10 +102,8 @@ class Flows implements FlowService {
     });
     if (outcome.kind !== "accepted") await confirm?.(); // (submit.U6)
     if (!("record" in outcome)) return outcome;
-    const warnings = [
-      ...outcome.kind === "accepted" ? ofIds.warnings : [],
-      ...await takeFirstPlaces(this.deps, plan, outcome.record),
-    ];
+    await takeFirstPlaces(this.deps, plan, outcome.record);
+    const warnings = outcome.kind === "accepted" ? ofIds.warnings : [];
     return warnings.length > 0 ? { ...outcome, warnings } : outcome;
   }
 

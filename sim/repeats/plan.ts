@@ -53,15 +53,17 @@ export function textOfRepeatPlan({ nodes, calls, faults }: RepeatPlan): string {
 function drawCall(name: string, random: Random): PlannedCall {
   const kinds = random.pick<readonly CallKind[]>([NAMED, UNIQUE, MERGING]);
   const fate = random.pick(FATES);
+  const atMs = BEGIN_MS + random.int(0, 6_000);
+  const kind = random.pick(kinds);
   return {
     name,
-    atMs: BEGIN_MS + random.int(0, 6_000),
-    kind: random.pick(kinds),
+    atMs,
+    kind,
     route: kinds === MERGING ? "serial batch" : random.pick(["job", "batch"] as const),
     key: `key-${random.int(0, 1)}`,
     isRemote: random.chance(0.3),
     delayMs: fate === "run now" ? 3_600_000 : random.pick([0, 0, 300]),
-    hasNoRetention: random.chance(0.3),
+    hasNoRetention: random.chance(0.3) && kind !== "flow", // A flow refuses that.
     lostAnswers: random.pick([0, 1, 1, 2]),
     pauseMs: random.pick([10, 500, 4_000]),
     fate,

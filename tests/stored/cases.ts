@@ -81,6 +81,10 @@ const JOB_FIELDS = ["name", "queue", "payload", "priority", "tags", "concurrency
 /** Jobs in this queue never run. */
 export const STILL = "still";
 const stillJob = object({ name, queue: is(STILL) }, JOB_OPTIONS);
+const jobOfFlow = object({ name, queue: is(STILL) }, {
+  ...JOB_OPTIONS,
+  retention: object({}, { completed: mostly(["3d"], ["1d"]), failed: mostly(["400d"], ["0s"]) }),
+});
 const rate = object(
   { limit: count, per: mostly<unknown>(["second", "1001ms", "day"], [1, "2d"]) },
   { burst: mostly([1], [0, 1.5]) },
@@ -230,7 +234,7 @@ export function requestCases(receiver: string): Readonly<Record<string, RequestC
     },
     "flow": {
       kinds: ["flow"],
-      body: fc.tuple(name, stillJob, stillJob).map(([key, first, second]) => ({
+      body: fc.tuple(name, jobOfFlow, jobOfFlow).map(([key, first, second]) => ({
         jobs: [{ key, job: first }, { key: "last", job: second, dependsOn: [key] }],
       })),
       request: () => "POST /flow",

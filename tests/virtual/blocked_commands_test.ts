@@ -31,12 +31,14 @@ for (const [title, name] of Object.entries(CASES)) {
 }
 
 Deno.test("a unique job that is older than the order doesn't queue behind its successor", async () => {
-  const { submit, ask, workerOf } = await protocolNode();
+  const { submit, workerOf, world, until } = await protocolNode();
   const worker = workerOf("w");
   const job = { concurrencyKey: "k", unique: { key: "u", onConflict: "queue-one" } };
   await submit({ id: "first", ...job });
   const attempt = only(await worker.poll());
-  await ask("PUT /queue/default", { perKey: { ordered: true } });
+  // As a new configuration does it.
+  const settings = await until(world.jobs.queue("default"));
+  await until(world.jobs.setQueue({ ...settings, perKey: { ...settings.perKey, ordered: true } }));
   await submit({ id: "next", ...job });
   await worker.report(attempt, { kind: "failed", error: { name: "Error", message: "down" } });
   for (const id of ["first", "next"]) {

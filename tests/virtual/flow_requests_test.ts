@@ -31,6 +31,8 @@ Deno.test("a short default retention doesn't keep a flow from running, or from b
   const { client, pass } = commandNode({ work: { run: () => 1, retention } });
   const flow = { jobs: [{ job: { name: "work" } }] };
   const { id } = await client.flows.submit(flow);
+  // As libraries send their handlers' defaults.
+  await client.flows.submit({ jobs: [{ job: { name: "work", retention } }] });
   await pass("2d");
   assert.equal((await client.job(`${id}/work`).get()).result, 1);
   const shown = await client.schedules.put("s", { every: "1d", flow });
@@ -74,7 +76,7 @@ Deno.test("a job that joins a flow leaves its ordered key to its parent, and wai
     job("first", ["parent"], key),
     job("ended", ["parent"]),
   ]);
-  await client.job("ended").retry({ keepTime: true });
+  await client.job("ended").retry();
   await pass("59m");
   assert.deepEqual(ran, []);
   await pass("2m");

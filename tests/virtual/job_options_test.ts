@@ -342,3 +342,23 @@ Deno.test("an at-most-once job can be sent back with the rules that it shows", a
     scheduleRequestOf({ ...shown, job: { ...shown.job, ...job }, id: undefined }),
   );
 });
+
+Deno.test("a change of one retry rule leaves a job the other rules of its handler", async () => {
+  const { workerOf, ask } = await protocolNode();
+  await ask("PUT /queue/default", { paused: true });
+  await workerOf("w", { handlers: [{ name: "pay", retry: { attempts: 7, notOn: ["Declined"] } }] })
+    .poll();
+  const rulesAfter = async (changes: object, own: object = {}) => {
+    const { id } = await ask<Job>("POST /job", { name: "pay", ...own });
+    await ask(`PATCH /job/${id}`, changes);
+    const { retry } = await ask<Job>(`GET /job/${id}`);
+    return [retry?.attempts, retry?.notOn];
+  };
+  assert.deepEqual(await rulesAfter({ retry: { attempts: 9 } }), [9, ["Declined"]]);
+  assert.deepEqual(await rulesAfter({ retry: { attempts: 3 } }), [3, ["Declined"]]);
+  assert.deepEqual(await rulesAfter({ retry: { jitter: 0 } }), [7, ["Declined"]]);
+  assert.deepEqual(await rulesAfter({ priority: 1 }), [7, ["Declined"]]);
+  assert.deepEqual(await rulesAfter({ retry: { attempts: 9, inherit: false } }), [9, []]);
+  const own = { retry: { attempts: 2, inherit: false } };
+  assert.deepEqual(await rulesAfter({ retry: { attempts: 9 } }, own), [9, []]);
+});

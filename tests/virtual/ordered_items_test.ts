@@ -9,7 +9,8 @@ import { defineJob } from "../../mod.ts";
 import { delay } from "../../runtime/async.ts";
 import { actorId } from "../../runtime/ids.ts";
 import { createTestNode } from "../../testing.ts";
-import { type Json, only, protocolNode } from "../support/protocol_node.ts";
+import { commandNode } from "../support/command_node.ts";
+import { type Json, protocolNode } from "../support/protocol_node.ts";
 import { linesOfJobs } from "../support/warnings.ts";
 
 const KEY = { queue: "default", concurrencyKey: "doc-7" };
@@ -341,26 +342,26 @@ Deno.test("behind any backlog, a list fills until a job follows it, even if it j
   }
 });
 
-Deno.test("an upfront flow is answered when its first job has its place, or the answer warns (flow.FP1)", async () => {
-  for (const slowMs of [100, 4_000]) {
-    const { world, ask, pass, until } = await protocolNode();
-    await ask("PUT /queue/default", { paused: true, perKey: { ordered: true } });
+Deno.test("an upfront flow is accepted only when its first job has its place (flow.FP1)", async () => {
+  for (const [slowMs, answers] of [[100, [202]], [8_000, [504, 200]]] as const) {
+    const { world, client, send } = commandNode({ greet: () => {} });
+    await client.queues.put("default", { paused: true, perKey: { ordered: true } });
     const { system, clock } = world;
     const create = system.create.bind(system);
     system.create = async (draft) => {
       if (draft.id === "first") await delay(slowMs, { clock });
       return await create(draft);
     };
-    const plain = { name: "greet", ...KEY };
-    const jobs = [{ key: "a", jobId: "first", job: plain }];
-    const { warnings } = await ask<{ warnings?: string[] }>("POST /flow", { upfront: true, jobs });
-    await ask("POST /job", { ...plain, id: "later" });
-    await pass(10_000);
-    if (slowMs > 100) assert.match(only(warnings), /no place in their ordered keys yet/);
-    else {
-      assert.equal(warnings, undefined);
-      const { turn } = decodeJob((await until(system.read(actorId("later"))))!);
-      assert.equal(turn?.isHeld, true);
+    const jobs = [{ key: "a", jobId: "first", job: { name: "greet", ...KEY } }];
+    for (const status of answers) {
+      const answer = await send("http://localhost/flow", {
+        method: "POST",
+        headers: { "content-type": "application/json", "idempotency-key": "k" },
+        body: JSON.stringify({ upfront: true, jobs }),
+      });
+      assert.equal(answer.status, status, await answer.text());
     }
+    await client.submit("greet", null, { ...KEY, id: "later" });
+    assert.equal(decodeJob((await system.read(actorId("later")))!).turn?.isHeld, true);
   }
 });

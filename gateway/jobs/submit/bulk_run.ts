@@ -13,7 +13,7 @@
 import { type Claim, SMALL_BYTES } from "../../../runtime/memory/budget.ts";
 import { Problem } from "../../http/problem.ts";
 import { BULK_IN_FLIGHT_CHARS_MAX } from "../../limits.ts";
-import { jobWarnings, type KnownHandlers } from "../../schemas/request_warnings.ts";
+import { jobWarnings, type Sender } from "../../schemas/request_warnings.ts";
 
 /** Where the fates go; calls come in the order of completion. */
 export interface BulkReport {
@@ -61,7 +61,7 @@ export class BulkRun<Job> {
       /** Submits a list, and tells each job's fate once. */
       readonly submit: (jobs: readonly Job[], tell: TellFate) => void;
       readonly report: BulkReport;
-      readonly handlers: KnownHandlers;
+      readonly sender: Sender;
       readonly inFlightMax: number;
       /** Counts the submissions under way; absent: their source is counted as a whole. */
       readonly claim?: Claim | undefined;
@@ -82,7 +82,7 @@ export class BulkRun<Job> {
     if (job instanceof Problem) return void this.#settle(index, job);
     this.#inFlight++;
     this.#addChars(chars);
-    this.#pending.push({ index, chars, warnings: jobWarnings(value, this.options.handlers) });
+    this.#pending.push({ index, chars, warnings: jobWarnings(value, this.options.sender) });
     const gathered = this.#jobs.push(job);
     if (gathered === LIST_JOBS_MAX) this.#submit();
     else if (gathered === 1) void Promise.resolve().then(() => this.#submit());

@@ -14,7 +14,7 @@ function setup(inFlightMax: number) {
   const lists: (readonly unknown[])[] = [];
   const open = new Map<unknown, (fate: string | Problem) => void>();
   const run = new BulkRun({
-    handlers: { declaredRetry: () => undefined },
+    sender: {},
     inFlightMax,
     read: (value) => value,
     submit: (values, tell) => {
@@ -64,7 +64,7 @@ Deno.test("BulkRun reports every item once, with its index (submit.K2, submit.K3
 Deno.test("CollectedResponse bounds its lists and keeps its counts", async () => {
   const answer = new CollectedResponse({ jobs: 2, errors: 1 });
   const run = new BulkRun<string>({
-    handlers: { declaredRetry: () => undefined },
+    sender: {},
     read: (value) => value === "bad" ? REFUSED : `id-${value}`,
     submit: (ids, tell) => ids.forEach((id, at) => tell(at, id)),
     report: answer,

@@ -10,7 +10,7 @@ function setup() {
   const told: string[] = [];
   const stop = new AbortController();
   const run = new BulkRun<string>({
-    handlers: { declaredRetry: () => undefined },
+    sender: {},
     read: (value) => JSON.stringify(value),
     submit: (texts, tell) => texts.forEach((text, at) => tell(at, text)),
     report: {

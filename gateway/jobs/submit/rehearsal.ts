@@ -37,7 +37,7 @@ export async function rehearsal(): Promise<(job: unknown) => Rehearsed> {
     });
     return {
       problems: submission instanceof problem.Problem ? problemsOf(submission) : [],
-      warnings: jobWarnings(sent.value, { declaredRetry: () => undefined }),
+      warnings: jobWarnings(sent.value, {}),
     };
   };
 }

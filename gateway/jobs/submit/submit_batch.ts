@@ -194,7 +194,7 @@ class Batch {
       readonly token: string | undefined;
     },
   ) {
-    this.#sender = senderOf(asked.caller, asked.request.raw);
+    this.#sender = senderOf(asked.request.raw);
   }
 
   /** Takes the next item; `refusal`: why it may not be submitted. */

@@ -203,7 +203,7 @@ function newRun(asked: Asked, answer: BulkReport, claim?: Claim): {
     },
     submit: (list, tell) => submitter.submit(list, tell),
     report: audited ?? answer,
-    handlers: senderOf(caller, raw),
+    sender: senderOf(raw),
     inFlightMax: BULK_IN_FLIGHT_MAX,
     claim,
   });

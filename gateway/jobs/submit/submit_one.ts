@@ -113,7 +113,7 @@ export function submitRoute({ clock, bodies, submissions, ...deps }: SubmitDeps)
       if (inQuery) return inQuery;
       const asked = checkJobRequest(sent);
       if (!asked.ok) return invalid(asked.errors);
-      const warnings = jobWarnings(sent, senderOf(caller, raw));
+      const warnings = jobWarnings(sent, senderOf(raw));
       const ageS = headers["Retry-Age"](0);
       if (asked.value.schedule !== undefined) {
         return caller.overRate?.refusal ?? idempotencyKeyProblem(raw.headers) ??

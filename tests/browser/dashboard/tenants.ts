@@ -1,4 +1,4 @@
-/** A tenant's children inherit its key, and are deleted with it; a trigger warns of an overlap. */
+/** A tenant's children inherit its key, and are deleted with it; a trigger refuses an overlap. */
 import assert from "node:assert/strict";
 import { picture } from "../../support/browser.ts";
 import { faults, type Step } from "../../support/dashboard_look.ts";
@@ -83,12 +83,12 @@ export const TENANT_STEPS: Record<string, Step> = {
     assert.equal((await client.counts()).total, 0);
   },
 
-  async "a trigger beside an unfinished run warns"({ page, url, client }) {
+  async "a trigger beside an unfinished run is refused"({ page, url, client }) {
     const job = { name: "absent" };
     await send(client, "PUT /schedule/yearly", { cron: "0 0 1 1 *", overlap: "skip", job });
     await send(client, "POST /schedule/yearly/trigger", undefined);
     await page.goto(`${url}/#/schedules/yearly`);
     await page.getByRole("button", { name: "Trigger now" }).click();
-    await page.getByText('a trigger ignores overlap "skip"').waitFor();
+    await page.getByText('overlap "skip" allows one run at a time').waitFor();
   },
 };

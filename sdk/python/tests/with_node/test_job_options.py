@@ -31,6 +31,16 @@ def describe() -> list[Any]:
     return [ctx.queue, ctx.tags, ctx.metadata, ctx.concurrency_key]
 
 
+def test_a_task_with_a_short_retention_runs_in_a_chain() -> None:
+    @orrery.task(name=uuid.uuid4().hex, retention={"completed": "1h"})
+    def double(number: int) -> int:
+        return 2 * number
+
+    result = (double.s(1) | double.s()).apply_async()  # No worker has declared it yet.
+    with orrery.Worker([double]):
+        assert result.get(30) == 4
+
+
 @orrery.handler
 def parent(ctx: orrery.Context, payload: None) -> Any:
     return ctx.call(describe.name, {})

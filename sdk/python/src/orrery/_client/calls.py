@@ -35,7 +35,7 @@ from .._protocol.trace_context import may_refuse_trace, trace_header, untraced
 from .._values.durations import Duration, milliseconds
 from .._values.json_text import to_bytes, to_text
 from .batch_format import batch_item
-from .deadlock_checks import DeadlockChecks, awaiting
+from .deadlock_checks import CheckedWait, awaiting
 from .failover import Failover
 from .hidden_values import read_shown_job, require_values
 from .item_ids import is_list_id, item_id, needs_item_id
@@ -49,6 +49,7 @@ logger = logging.getLogger("orrery")
 T = TypeVar("T")
 
 _RESPONSE_SECONDS_MAX = 30
+_FLOW_KEPT_MS = 3 * 86_400_000
 _CHECK_SECONDS_MAX = 5
 _RETRY_AFTER_SECONDS_MAX = 60
 _BULK_JOBS_MAX = 1_000
@@ -76,14 +77,14 @@ class End(NamedTuple):
 
     job_id: str
     seconds: float | None
-    checks: DeadlockChecks | None
+    checks: CheckedWait | None
     """In a handler. The client runs `check_deadlock` whenever it has waited as long as they say."""
 
 
 Call = Generator[Request | End | float, Any, T]
 
 
-def check_deadlock(checks: DeadlockChecks) -> Call[None]:
+def check_deadlock(checks: CheckedWait) -> Call[None]:
     """Raises the node's refusal if the awaited jobs can never end."""
     if (body := checks.due_body()) is not None:
         path = f"{job_path(checks.job_id)}/deadlock-check"
@@ -251,11 +252,19 @@ def key_for_id(job_id: str) -> str:
     return f"orrery-job-{job_id}"
 
 
-def _flow_job(job: dict[str, Any]) -> dict[str, Any]:
+def _flow_job(job: dict[str, Any], is_upfront: bool) -> dict[str, Any]:
     """With a handler as its `name`, as from `task.s(…)`, it is a job of `submit_many`."""
-    if hasattr(job.get("name"), "declaration"):
-        return job_request(job["name"], {**job, "name": None})
-    return with_caller(job)
+    if not hasattr(job.get("name"), "declaration"):
+        return with_caller(job)
+    request = job_request(job["name"], {**job, "name": None})
+    if "retention" in request and not is_upfront:
+        # A shorter default doesn't apply there, and a node that doesn't know it yet refuses it.
+        request["retention"] = {
+            end: span
+            for end, span in request["retention"].items()
+            if end in (job.get("retention") or ()) or milliseconds(span, end) >= _FLOW_KEPT_MS
+        }
+    return request
 
 
 def _with_each_job(
@@ -401,7 +410,8 @@ class Calls:
         """`has_new_id`: nobody else knows the flow's id, so the request can be repeated."""
         headers = {} if "id" in flow else {"idempotency-key": secrets.token_hex(16)}
         headers |= trace_header(with_caller({}))
-        flow = _with_each_job(flow, _flow_job)
+        is_upfront = bool(flow.get("upfront"))
+        flow = _with_each_job(flow, functools.partial(_flow_job, is_upfront=is_upfront))
         plain = functools.partial(_with_each_job, flow, untraced)
         repeatable = has_new_id or "id" not in flow
         try:
@@ -544,11 +554,11 @@ class Calls:
             after = page["next"]
 
     def wait(self, job_id: str, timeout: float | None, for_result: bool = False) -> Call[Job]:
-        with awaiting(job_id) as checks:
+        with awaiting(job_id, timeout is not None) as checks:
             return (yield from self._wait(job_id, timeout, for_result, checks))
 
     def _wait(
-        self, job_id: str, timeout: float | None, for_result: bool, checks: DeadlockChecks | None
+        self, job_id: str, timeout: float | None, for_result: bool, checks: CheckedWait | None
     ) -> Call[Job]:
         began = time.monotonic()
         while True:

@@ -23,7 +23,9 @@ class Schedules:
         last = self._last_runs.get(schedule_id)
         is_open = last is not None and last.state not in ("completed", "failed", "cancelled")
         if last and is_open and overlap not in ("allow", "skip-unstarted"):
-            why = f'its run {last.id} has not finished, and overlap "{overlap}" allows one at a time'
+            why = (
+                f'its run {last.id} has not finished, and overlap "{overlap}" allows one at a time'
+            )
             raise Refusal(409, why)
         run = self._last_runs[schedule_id] = submit(to_text(schedule["job"], "the job"))
         return run
