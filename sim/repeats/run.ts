@@ -187,7 +187,7 @@ function jobOf(call: PlannedCall, number: number): object {
     // It isn't part of what an idempotency key compares.
     metadata: { try: String(number) },
     ...(kind !== "debounce" && kind !== "throttle" && { delay: delayMs }),
-    ...(hasNoRetention && { retention }),
+    ...(hasNoRetention && kind !== "flow" && { retention }),
     ...options,
   };
 }

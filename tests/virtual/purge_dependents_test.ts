@@ -199,6 +199,23 @@ Deno.test("a purge of queued jobs keeps the job whose compensation its flow goes
   assert.match(reasons, /cancelled, but not deleted/);
 });
 
+Deno.test("a purge of queued jobs doesn't start a job of an ordinary flow that ignores their failure", async () => {
+  const { client, pass, apply, ran, states } = removalNode();
+  const dependsOn = [{ key: "charge", onFailure: "ignore" } as const];
+  await client.flows.submit({
+    id: "f",
+    jobs: [
+      { key: "charge", job: { name: "work", ...LATER } },
+      { key: "ship", job: { name: "work" }, dependsOn },
+    ],
+  });
+  await pass("1s");
+  const { counts, reasons } = await apply("purge", QUEUED);
+  assert.deepEqual([counts, ran], [{ matched: 1, done: 0, refused: 1 }, []]);
+  assert.match(reasons, /would start .* cancel the flow first/);
+  assert.deepEqual(await states(), { "f/charge": "scheduled" });
+});
+
 const CHAIN_CANCELLED = { ship: "cancelled", mail: "cancelled" };
 
 for (

@@ -44,6 +44,9 @@ import {
 const STILL_AWAITED =
   "a matching job in another batch still waits for it, and would start: repeat the command";
 
+const STARTS_NEXT =
+  "its flow would start a job that ignores its failure: cancel the flow first, and then purge it";
+
 export interface RemovalDeps {
   readonly system: Pick<
     ActorSystem,
@@ -198,15 +201,20 @@ export class Removal {
     page: readonly KnownJob[],
     others: OtherPages = { mayHaveFollowers: false, mayHaveWaiting: false },
   ): Plan {
-    const refusalOf = (known: KnownJob) => this.#ownRefusalOf(known);
+    const refusalOf = (known: KnownJob) => this.#ownRefusalOf(known, around);
     return new Plan({ request: this.request, around, page, refusalOf, ...others });
   }
 
-  async #ownRefusalOf({ id, job }: KnownJob): Promise<Unmet | undefined> {
+  async #ownRefusalOf(known: KnownJob, around: Surroundings): Promise<Unmet | undefined> {
+    const { id, job } = known;
     const { deps: { clock }, request } = this;
     const own = ownRefusalOf(job, request, { id, nowMs: clock.wallMs() });
-    // A queued job is cancelled even if its flow keeps it from being deleted.
-    if (own !== undefined || request.command !== "purge" || request.filter.queued) return own;
+    if (own !== undefined || request.command !== "purge") return own;
+    // A queued job is cancelled even if its flow keeps it from being deleted, unless that starts its next job.
+    if (request.filter.queued) {
+      const startsNext = (await around.successorsOf(known)).includes("ignore");
+      return startsNext ? refused(known, STARTS_NEXT) : undefined;
+    }
     // The purge of a finished job asks the flow itself before it changes anything.
     if (!request.dryRun && !request.descendants && !job.upfront) return;
     return await this.#flowRefusalOf(job);
@@ -273,7 +281,7 @@ export class Removal {
       const { known } = step;
       const starts: ActorId[] = [];
       const warnings = await this.#remainsOf(known, around);
-      if (this.request.command === "cancel" && await around.hasSuccessor(known)) {
+      if (this.request.command === "cancel" && (await around.successorsOf(known)).length > 0) {
         warnings.push("flowGoesOn");
       }
       for (const jobs of followers[at] ?? []) {

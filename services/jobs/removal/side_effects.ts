@@ -16,7 +16,7 @@ export const REMOVAL_WARNINGS = {
     "ordinary flows go on with the compensations of these jobs, or with jobs that ignore " +
     "their failure. To prevent that, cancel the flows instead",
   keptByFlow: "jobs of flows that haven't ended are cancelled, but not deleted: purge them when " +
-    "their flows have ended. Such a flow may start further jobs, unless you cancel it first",
+    "their flows have ended. Their other branches and their compensations go on",
   keepsResults: "upfront flows keep their copies of these jobs' results and errors; only a purge " +
     "with descendants (--descendants) erases them",
 } as const;

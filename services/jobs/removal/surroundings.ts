@@ -118,14 +118,14 @@ export class Surroundings {
     return found;
   }
 
-  /** Tells whether the job's ordinary flow has a waiting job that its cancellation doesn't skip. */
-  async hasSuccessor({ id, job: { spec: { flowId } } }: KnownJob): Promise<boolean> {
+  /** The policies of the waiting jobs of the job's ordinary flow that its cancellation doesn't skip. */
+  async successorsOf({ id, job: { spec: { flowId } } }: KnownJob): Promise<EdgePolicy[]> {
     const flow = flowId === undefined ? undefined : await this.#flow(flowId);
     const node = flow?.graph.placeOf(id.slice(flowId!.length + 1));
-    return node !== undefined &&
-      flow!.graph.childrenOf(node).some(({ child, policy }) =>
-        policy !== "fail" && isWaiting(flow!.nodes[child] as NodeStatus)
-      );
+    if (node === undefined) return [];
+    return flow!.graph.childrenOf(node).flatMap(({ child, policy }) =>
+      policy !== "fail" && isWaiting(flow!.nodes[child] as NodeStatus) ? policy : []
+    );
   }
 
   /** The unfinished job that has called this one, and would get the error of its cancellation. */

@@ -177,6 +177,24 @@ export const CLIENT_CASES: Record<string, (at: ClientScene) => Promise<void>> = 
     assert.deepEqual([requests(), await countWith(at, "ended")], [2, 1]);
   },
 
+  async "a job that is purged before the repetition of its submission isn't created again"(at) {
+    const { balancer, scene } = at;
+    const requests = dropNextAnswer(at);
+    const { drops } = balancer;
+    balancer.drops = (request, answer, status) => {
+      if (!drops(request, answer, status)) return false;
+      const { id } = JSON.parse(answer);
+      const purged = scene.ends(id).then(async () =>
+        void await scene.api("POST", `/job/${id}/purge`)
+      );
+      balancer.holds = () => purged;
+      return true;
+    };
+    await submit(at, "echo", "purged");
+    balancer.holds = () => {};
+    assert.deepEqual([requests(), await countWith(at, "purged")], [2, 0]);
+  },
+
   async "many submissions whose answer is lost create each job once"(at) {
     const requests = dropNextAnswer(at);
     const jobs = [{}, { id: at.scene.name("bulk") }, {}].map((own) => job(at, "echo", "bulk", own));
