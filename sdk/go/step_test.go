@@ -139,3 +139,10 @@ func TestOnlyAnInnerStepIsReportedAsNested(t *testing.T) {
 	equal(t, node.expectAfterOthers("step").Nested, true)
 	equal(t, node.expectAfterOthers("step").Nested, false)
 }
+
+func TestOnlyJobsAreHeld(t *testing.T) {
+	retry := &Retry{Exhausted: ExhaustedHold}
+	if retry.fields()["exhausted"] != "hold" || retry.check() == nil {
+		t.Errorf("a job sends %v, and a step gets the error %v", retry.fields(), retry.check())
+	}
+}

@@ -134,6 +134,10 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
         [`'a', options => '{"metadata": {"a": ["b"]}}'`, /metadata must be an object of strings/],
         [`'a', options => '{"metadata": 1}'`, /metadata must be an object of strings/],
         [`'a', options => '{"maxPostponements": -1}'`, /maxPostponements must be a whole number/],
+        [
+          `'a', options => '{"retry": {"exhausted": "wait"}}'`,
+          /retry.exhausted must be fail or hold/,
+        ],
         [`'a', options => '{"collect": true}'`, /collect must be false, or an object/],
         [`'a', options => '{"collect": {"key": ""}}'`, /collect.key must be a string/],
         [`'a', options => '{"collect": {"wait": "soon"}}'`, /collect.wait must be a duration/],

@@ -1,7 +1,7 @@
 /** Users' actions in the dashboard, in a real browser. */
 import assert from "node:assert/strict";
 import { showsOutage } from "./health.ts";
-import { decidesOnHeldJobs } from "./held.ts";
+import { completesHeldJob, decidesOnHeldJobs } from "./held.ts";
 import { cancelsDependents, erasesCustomer } from "./erasing.ts";
 import { findsSickWorker } from "./sick_worker.ts";
 import { followsReplayWarning } from "./replay_warnings.ts";
@@ -442,6 +442,7 @@ export const ACTIONS: Readonly<Record<string, Step>> = {
   "a waiting job is found, shows its timeline, and is signalled": signals,
   "an undo that has failed is named, and leads to its job": undoes,
   "held jobs are accepted and cancelled, alone and by group": decidesOnHeldJobs,
+  "a job that is held instead of failed is completed": completesHeldJob,
   "a replay warning leads from the list of handlers to its job": followsReplayWarning,
   "a failing worker leads to its jobs, which are grouped while they retry": findsSickWorker,
   "one customer's jobs are cancelled, retried and deleted, after a preview": erasesCustomer,

@@ -31,3 +31,19 @@ export async function decidesOnHeldJobs({ page, complaints, url, client }: Visit
     assert.match(JSON.stringify((await client.request(`/job/${id}/logs`)).body), /was accepted/);
   }
 }
+
+export async function completesHeldJob({ page, complaints, url, client }: Visit): Promise<void> {
+  const retry = { attempts: 1, exhausted: "hold" };
+  await send(client, "POST /job", { id: "unpaid", name: "fail", retry });
+  await page.goto(`${url}/#/jobs/unpaid`);
+  await page.getByText("waits for you to retry, complete or cancel it").waitFor();
+  await picture(page, "held-instead");
+  await page.getByRole("button", { name: "Complete…" }).click();
+  await page.getByLabel("Result").last().fill('{"charge": 9007199254740993}');
+  await picture(page, "held-complete");
+  assert.deepEqual(await faults(page, complaints, { name: "complete" }), []);
+  await page.getByRole("button", { name: "Complete the job" }).click();
+  await page.getByText("Completed by hand", { exact: true }).waitFor();
+  await page.getByText("9007199254740993").first().waitFor();
+  await picture(page, "held-completed");
+}

@@ -41,7 +41,7 @@ class Retry(TypedDict, total=False):
     on: Sequence[str | type[BaseException]]
     not_on: Sequence[str | type[BaseException]]
     exhausted: Literal["fail", "hold"]
-    """With "hold", the job waits for a person instead of failing, unless `not_on` lists its error."""
+    """With "hold", the job waits for a person instead of failing, except for errors of `not_on`."""
     inherit: bool
     """Only for a job: the rules that it leaves out are its handler's."""
 
