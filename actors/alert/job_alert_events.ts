@@ -131,7 +131,7 @@ function isOpenFailure({ state, handled }: JobState): boolean {
 /** How a job that had failed or was held gets over that with this change; null: it doesn't. */
 function recoveryOf(before: JobState, after: JobState): string | null {
   if (before.running === null && before.state !== "completed" && after.state === "completed") {
-    const hasAlerted = before.state === "failed" || hasHold(before) || wasRetried(before);
+    const hasAlerted = before.state === "failed" || hasHold(before) || spentBeforeRetry(before) > 0;
     return hasAlerted ? "was completed by hand" : null;
   }
   if (before.running === null || after.state === "failed" || after.state === "cancelled") {

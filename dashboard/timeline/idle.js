@@ -14,7 +14,7 @@
  * `unknown`: no other row explains that time. `replaced`: the same, and a rerun or retry may have taken its rows away.
  * `dropped`: it lies before the attempts that the job still has.
  * @typedef {"slot" | "delay" | "flow" | "start" | "postponed" | "retry" | "ended" | "unknown" | "replaced" |
- *   "dropped"} Cause
+ *   "dropped" | "held"} Cause
  */
 /** @typedef {{cause: Cause, fromMs: number, toMs: number | null}} Idle `toMs` is null while it lasts */
 /** @typedef {Pick<Idle, "fromMs" | "toMs">} Span */
@@ -152,6 +152,7 @@ function betweenAttempts(job, { entries }, nowMs) {
     const toMs = entryStarts.filter((ms) => ms > fromMs)
       .reduce((one, other) => Math.min(one, other), msOf(next) ?? Infinity);
     const times = { fromMs, toMs: toMs === Infinity ? null : toMs };
+    if (job.heldSince && times.toMs === null) return [{ cause: "held", ...times }];
     if (attempt.outcome === "cancelled" || attempt.number <= spentBeforeRetry) {
       return untilDue({ cause: "ended", ...times }, job, nowMs);
     }

@@ -33,6 +33,7 @@ const CAUSES = {
     "for a retry",
     "The job waited for its next attempt. Unless a wait for a slot follows, this includes that wait.",
   ],
+  held: ["while it is held", "The job waits for a person, or for code that fits its history."],
   ended: [
     "before a retry",
     "The job had ended until it was retried, or it waited for its next attempt.",

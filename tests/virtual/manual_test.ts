@@ -135,7 +135,7 @@ Deno.test("docs/retries.md has the real defaults and delays", () => {
   const defaults = page.table("field").map(([field, , value]) => [field, JSON.parse(value!)]);
   const { asked: _, ...policy } = handlerPolicy(Object.fromEntries(defaults));
   assert.deepEqual(policy, RETRY_DEFAULT);
-  assert.equal(defaults.length, Object.keys(RETRY_DEFAULT).length);
+  assert.deepEqual(defaults.slice(Object.keys(RETRY_DEFAULT).length), [["exhausted", "fail"]]);
 
   for (const [rules = "", delays = "", range = ""] of page.table("retry")) {
     const policy = handlerPolicy(JSON.parse(rules));

@@ -37,6 +37,7 @@ export async function completesHeldJob({ page, complaints, url, client }: Visit)
   await send(client, "POST /job", { id: "unpaid", name: "fail", retry });
   await page.goto(`${url}/#/jobs/unpaid`);
   await page.getByText("waits for you to retry, complete or cancel it").waitFor();
+  await page.getByText("while it is held").waitFor();
   await picture(page, "held-instead");
   await page.getByRole("button", { name: "Complete…" }).click();
   await page.getByLabel("Result").last().fill('{"charge": 9007199254740993}');
