@@ -38,10 +38,10 @@ export const SIGNAL_MUTATIONS: readonly Mutation[] = [
     relay: withRequestText((text) => text.replace(/,"idempotencyKey":"[^"]*"/g, "")),
   },
   {
-    name: "taken-signal-not-returned",
-    breaks: "a worker keeps a signal that a wait has taken, but that its handler never got",
+    name: "unawaited-wait-takes-signal",
+    breaks: "a worker doesn't say which waits its handler has yet to await",
     signals: true,
-    relay: withRequestText((text) => text.replace(/"unread":\[[^\]]*\]/g, '"unread":[]')),
+    relay: withRequestText((text) => text.replace(/,"unheard:[^"]*"/g, "")),
   },
   {
     name: "failed-job-strands-signals",

@@ -4,7 +4,7 @@
  * receipts and successors.
  *
  * Invariants: sim.SG1. Each acknowledged signal is received by one wait of one job of its key, in its sender's order. Or
- * else a person has cancelled its job, or it is the last that an attempt has taken before its job failed or missed its
+ * else a person has cancelled its job, or it is the last that an attempt has awaited before its job failed or missed its
  * deadline. Only such a signal may come out of order, after a retry by hand. sim.SG2. No signal is received twice, even
  * if it wasn't acknowledged. sim.SG3. A signal that was sent to a job's id reaches no other job. sim.SG5. A job that has
  * accepted a person's cancellation passes on no signals.
@@ -17,6 +17,7 @@ import type { JobState } from "../../actors/job/state.ts";
 import type { Draft, Snapshot } from "../../runtime/snapshot.ts";
 import type { Store, Write } from "../../runtime/store/port.ts";
 import { wrapStore } from "../../runtime/store/wrapped_driver.ts";
+import { NEVER_AWAITED } from "./plan.ts";
 
 /** Where a handler has got a signal. Its replays get it there again. */
 export interface Reception {
@@ -37,7 +38,7 @@ export interface Sent {
 interface StoredJob {
   readonly key: string;
   stored: Draft;
-  /** The last signal for the key that its waits have taken, and the last that an attempt can have seen. */
+  /** The last signal for the key that its awaited waits have taken, and the last that an attempt can have seen. */
   taken?: string;
   handling?: string | undefined;
   /** A person has asked to cancel it, whatever the answer was. */
@@ -160,8 +161,8 @@ export class SignalChecker {
     const { finishedAtMs, running } = state;
     const { stream, texts = [] } = lines ?? {};
     for (const text of stream === "log" ? [] : texts) {
-      const { signal, result } = JSON.parse(text);
-      if (signal === undefined || result === undefined) continue;
+      const { name, signal, result } = JSON.parse(text);
+      if (signal === undefined || result === undefined || name === NEVER_AWAITED) continue;
       if (this.#isForKey(JSON.parse(result))) job.taken = JSON.parse(result);
     }
     if (running !== null) job.handling = job.taken;

@@ -6,7 +6,7 @@ import { defineJob, type HandlerContext, type JobDefinition } from "../../handle
 import { delay } from "../../runtime/async.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { Reception } from "./checker.ts";
-import type { Deadlines, Program } from "./plan.ts";
+import { type Deadlines, NEVER_AWAITED, type Program } from "./plan.ts";
 
 export interface HandlerOptions {
   readonly name: string;
@@ -28,6 +28,7 @@ export function defineReceiver(options: HandlerOptions): JobDefinition<never> {
           await delay(ms, { clock });
           if (fails(program.failShare)) throw new Error("the step fails as planned");
         });
+      if (program.leavesWait) void ctx.waitFor("add", { name: NEVER_AWAITED });
       for (let turn = 1; turn <= program.signalsMax; turn++) {
         const signal = await nextSignal(ctx, program, {
           options: program.hasKeys ? { key: turn, keylessSignals: true } : {},
@@ -37,7 +38,6 @@ export function defineReceiver(options: HandlerOptions): JobDefinition<never> {
         onSignal(signal, { job: ctx.jobId, wait: `${ctx.idempotencyKey} ${turn}` });
         if (program.stepMs > 0) await work(`handle ${turn}`, program.stepMs);
       }
-      if (program.leavesWait) void ctx.waitFor("add", { name: "never awaited" });
       if (program.lastStepMs > 0) await work("last", program.lastStepMs);
       if (program.continuations === 0) return;
       await ctx.continueAsNew({ ...program, continuations: program.continuations - 1 });

@@ -5,6 +5,9 @@
 import { BEGIN_MS, drawFaults, times, type WorldPlan } from "../streams/plan.ts";
 import { Random } from "../world/random.ts";
 
+/** The name of the wait that a program with `leavesWait` begins. */
+export const NEVER_AWAITED = "never awaited";
+
 /** The payload of a job: a loop that takes the signals of one name. */
 export interface Program {
   /** By default `add`. */
@@ -21,7 +24,7 @@ export interface Program {
   /** How long the step for each signal takes, and the last step; 0: there is none. */
   readonly stepMs: number;
   readonly lastStepMs: number;
-  /** Beside its last step, it has a wait that it never awaits. */
+  /** From its start on, it has a wait that it never awaits. */
   readonly leavesWait: boolean;
   /** The share of its steps that throw. */
   readonly failShare: number;

@@ -148,3 +148,19 @@ Deno.test("a job that ends with unread signals names them in its log", async () 
     ]);
   }
 });
+
+Deno.test("a key's signal that a wait took as its handler returned goes to the successor", async () => {
+  const { ask, pass, submit, workerOf } = await protocolNode();
+  const worker = workerOf("one");
+  await submit({ unique: { key: "k" }, signal: { name: "add", body: 1 } });
+  const attempt = only(await worker.poll());
+  const begin = [{ kind: "signal", name: "add", turn: 1, signal: "add" }];
+  await worker.report(attempt, { kind: "wait", known: 0, begin, awaited: ["signal:1:add"] });
+  await submit({ unique: { key: "k" }, signal: { name: "add", body: 2 } });
+  const unread = [{ name: "add", body: "1", byKey: true }];
+  await worker.report(attempt, { kind: "completed", result: "null", unread });
+  await pass(3_000);
+  const { id } = await ask<Job>("GET /jobs/unique?key=k");
+  const { signals } = await ask<{ signals: { body: number }[] }>(`GET /job/${id}/timeline`);
+  assert.deepEqual(signals.map(({ body }) => body), [1, 2]);
+});
