@@ -18,6 +18,7 @@ export type {
   HandlerRetry,
   HandlerSchedule,
   JobDefinition,
+  JobFailure,
   JobOptions,
   ParentView,
   Register,

@@ -97,6 +97,7 @@ export function apiRoutes(services: GatewayServices, parts: ApiParts): Route[] {
       clock,
       lifecycle: parts.lifecycle,
       valueBytesMax,
+      allows: parts.allows,
     }),
     ...pauseRoutes(pausesOf(services, clock)),
     ...replayRoutes(services.replays),

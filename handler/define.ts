@@ -330,6 +330,22 @@ export interface StepOptions<Result = unknown, Key = OpenKey> {
   readonly keepLateResult?: boolean | undefined;
 }
 
+/** The payload of the job that a handler's `onFailure` names. */
+export interface JobFailure<Payload = unknown> {
+  /** The id, the handler and the payload of the job that has failed. */
+  readonly id: string;
+  readonly name: string;
+  readonly payload: Payload;
+  readonly error: {
+    readonly name: string;
+    readonly message: string;
+    readonly stack?: string;
+    readonly code?: string | number;
+    readonly details?: Readonly<Record<string, string | number | boolean>>;
+    readonly cause?: JobFailure["error"];
+  };
+}
+
 /** The job that undoes a step. */
 export interface UndoOptions<Result = unknown>
   extends Omit<SubmitOptions, "key" | "id" | "unique"> {
@@ -646,6 +662,11 @@ export interface JobDefinition<Payload = unknown, Result = unknown, Name extends
   readonly schema?: StandardSchema;
   /** Runs it regularly. The schedule is created, and later changed, when the handler is loaded. */
   readonly schedule?: HandlerSchedule;
+  /**
+   * The name of the handler that gets a job with a {@link JobFailure} when a job of this one fails for good, or its
+   * `sla.cancelAfter` cancels it. A function is refused, except as the method of a class, which is no option.
+   */
+  readonly onFailure?: string | ((...values: never[]) => unknown);
   /** How long an attempt may go on after its signal, to clean up. Default: 5 s; 2.5 s at most when the node stops. */
   readonly grace?: DurationLike;
   readonly permissions?: HandlerPermissions;

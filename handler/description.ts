@@ -11,6 +11,7 @@ import {
   DEFAULT_OPTIONS,
   type DefaultOptions,
   defaultOptionsIn,
+  OWN_FAILURE_RULE,
 } from "../actors/job/default_options.ts";
 import { RETRY_RULES } from "../actors/job/spec.ts";
 import { insteadOf } from "../actors/job/unknown_fields.ts";
@@ -77,6 +78,7 @@ const FIELDS: readonly string[] = [
   "queue",
   "schema",
   "schedule",
+  "onFailure",
   ...DEFAULT_OPTIONS,
 ];
 const ERROR_LIST = "must be a list of error names; a handler or a step may also list classes";
@@ -118,6 +120,7 @@ export function describe(raw: RawDescription, defaultTimeoutMs: number | null = 
       ? []
       : ['`unwind` must be "end", "always" or "never"']),
     ...declarationProblems(raw.fields),
+    ...onFailureProblems(raw.fields),
     ...unknownFields(raw.fields, FIELDS),
   ];
   if (problems.length > 0) return rejected(problems);
@@ -156,6 +159,16 @@ function nameProblems(name: unknown): string[] {
     return [`\`name\` must be 1 to ${NAME_CHARS_MAX} characters from A-Z a-z 0-9 . _ : / -`];
   }
   return [];
+}
+
+function onFailureProblems({ name, onFailure }: RawDescription["fields"]): string[] {
+  if (onFailure === undefined) return [];
+  if (nameProblems(onFailure).length > 0) {
+    return [
+      '`onFailure` must be the name of a handler, as in { onFailure: "notify" }: it runs as a job of its own',
+    ];
+  }
+  return onFailure === name ? [`\`onFailure\` ${OWN_FAILURE_RULE}`] : [];
 }
 
 function declarationProblems({ queue, schema, schedule }: RawDescription["fields"]): string[] {

@@ -43,6 +43,7 @@ export interface ActorsOptions extends
     | "cancelAfterOf"
     | "requiresKey"
     | "mayMarkHandled"
+    | "failureJobOf"
   >,
   Pick<DispatcherOptions, "chance" | "slots" | "histories" | "traceDispatch" | "pauses"> {
   readonly claimant: Claimant;
@@ -152,6 +153,7 @@ export function hostActors(options: ActorsOptions): NodeActors {
     cancelAfterOf: options.cancelAfterOf,
     requiresKey: options.requiresKey,
     mayMarkHandled: options.mayMarkHandled,
+    failureJobOf: options.failureJobOf,
   };
   host.register({
     behaviour: jobBehaviour(terms),

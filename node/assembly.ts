@@ -40,6 +40,8 @@ import type { NodeTraces } from "./traces/node_traces.ts";
 import type { NodeWebhooks } from "./webhooks.ts";
 import { workerHooks } from "./workers.ts";
 import { Receipts } from "../services/jobs/submit/receipts.ts";
+import { failureJobOf } from "./failure_jobs.ts";
+import type { Submission } from "../actors/job/submitting/submission.ts";
 
 export interface AssemblyOptions extends
   Partial<Pick<ActorsOptions, "failsOnMismatch">>,
@@ -158,6 +160,7 @@ export function assemble(options: AssemblyOptions): Assembly {
     requiresKey: ({ name, queue }): boolean =>
       declarations.optionsOf(name, queue)?.requireKey === true,
     mayMarkHandled: () => versions.allows("handledChildren"),
+    failureJobOf: (failed): Submission | undefined => failureJobOf(failed, submissions.defaults),
     keyRules: {
       inherits: (queue) => queues.inherits(queue),
       isOrdered: (queue) => queues.isOrdered(queue),

@@ -15,6 +15,7 @@ import { settleList } from "./collect/additions.ts";
 import { keepCancelTime } from "./deadlines/cancel_after.ts";
 import { explainDeadline, takeDeclaredDeadline } from "./deadlines/declared_deadline.ts";
 import { noteLeftovers } from "./leftovers.ts";
+import { createFailureJob } from "./failure/on_failure.ts";
 import { withLogLines } from "./log_lines.ts";
 import type { JobMessage } from "./messages.ts";
 import { receive } from "./receive.ts";
@@ -63,6 +64,8 @@ const STAGES: readonly Stage[] = [
   discardChunks,
   settleList,
   noteLeftovers,
+  // This follows `explainDeadline`, which completes the error, and `recordUser`, which tells a person from a deadline.
+  createFailureJob,
   routeJob,
   noteSkippedVersions,
   // Alerts, webhooks and flows must hear of the job as all the stages above have left it.

@@ -24,6 +24,8 @@ export const DEFAULT_OPTIONS = [
 
 /** A handler's {@link DEFAULT_OPTIONS}, as JSON in the form of a request. */
 export type DefaultOptions = { readonly [Name in DefaultOptionName]?: unknown } & {
+  /** The name of a handler. No job has this option: it is looked up at the failure (failure/on_failure.ts). */
+  readonly onFailure?: unknown;
   /** Only {@link sharedFormOf} sets these. */
   readonly requireKey?: true;
   readonly cancelAfter?: unknown;
@@ -32,9 +34,16 @@ export type DefaultOptions = { readonly [Name in DefaultOptionName]?: unknown } 
 
 export type DefaultOptionName = typeof DEFAULT_OPTIONS[number];
 
+/** Why a handler's `onFailure` can't be its own name. */
+export const OWN_FAILURE_RULE =
+  "must name another handler, which gets the id, payload and error of the failed job. To run " +
+  "the job itself again, use retry";
+
 /** Those among a handler's fields; undefined: it has none. */
 export function defaultOptionsIn(fields: DefaultOptions): DefaultOptions | undefined {
-  const names = DEFAULT_OPTIONS.filter((name) => fields[name] !== undefined);
+  const names = [...DEFAULT_OPTIONS, "onFailure" as const].filter((name) =>
+    fields[name] !== undefined
+  );
   return names.length === 0
     ? undefined
     : Object.fromEntries(names.map((name) => [name, fields[name]]));

@@ -163,6 +163,8 @@ export interface JobSpec {
   readonly submittedBy?: ActorId;
   /** That job has called it, and gets its error. Children that 0.10.0 or earlier has created lack this. */
   readonly isAttached?: true;
+  /** The handlers whose `onFailure` has led to it, one after the other; absent: it is not for a failure. */
+  readonly failedHandlers?: readonly string[];
   /** The namespaces of the submitting API key: jobs that it submits can't go elsewhere; absent: no restriction. */
   readonly namespaces?: readonly string[];
   /** The limits of that key; absent: none. */
@@ -264,6 +266,7 @@ export type JobTemplate =
     | "parents"
     | "submittedBy"
     | "isAttached"
+    | "failedHandlers"
   >
   & {
     /** For a schedule from the API: the options that its request has named. The others follow its handler. */

@@ -9,6 +9,7 @@ import type { DeclaredCancelAfter } from "./deadlines/declared_deadline.ts";
 import type { RequiredKeyTerms } from "./collect/required_key.ts";
 import type { EndTerms } from "./ending.ts";
 import type { JobEvents } from "./events.ts";
+import type { OnFailureTerms } from "./failure/on_failure.ts";
 import type { TieBreaker } from "./tie_breaker.ts";
 import type { StartMessage } from "./messages.ts";
 import type { StartTerms } from "./start.ts";
@@ -17,7 +18,7 @@ import type { HandledTerms } from "./waits/handled.ts";
 import type { IsForWorkers } from "./worker_lanes.ts";
 
 export interface JobTerms
-  extends StartTerms, EndTerms, RequiredKeyTerms, ReservationTerms, HandledTerms {
+  extends StartTerms, EndTerms, RequiredKeyTerms, ReservationTerms, HandledTerms, OnFailureTerms {
   readonly settings: NodeSettings;
   /** The message for a job that is being woken, which says who runs it; undefined: this node does. */
   readonly startOf: (id: ActorId) => StartMessage | undefined;

@@ -87,6 +87,7 @@ const NOT_OF_JOBS: readonly Advice[] = [
   [/^(opts|options)$/, "options such as delay and retry stand beside name"],
   [/^(concurrency|limiter|rate|ratelimit)$/, "set a queue's limits with PUT /queue/{name}"],
   [/^weight$/, "give the job a priority, or its queue a weight with PUT /queue/{name}"],
+  [/^onfailure$/, "it is an option of the job's handler"],
   [/^(parent|children|dependson|link|chain)$/, "use jobs[].dependsOn of POST /flow"],
   [
     /^idempotencykey$/,
@@ -134,8 +135,8 @@ const NOT_OF_HANDLERS: readonly Advice[] = [
   [/^timeouts$/, "use expires for a job's start, and sla.cancelAfter for its end"],
   [
     /^(onfailure|onfailed|onerror|linkerror)$/,
-    "to clean up after a failure, give steps the option undo; " +
-    "to hear of failed jobs, add an alert rule or a webhook",
+    "to run code after a failure, name another handler in onFailure; " +
+    "to clean up, give steps the option undo",
   ],
   [/^oncancel(led|lation)?$/, "to clean up after a cancellation, give steps the option undo"],
   [/^cancel(on)?$/, "submit its jobs with an id or with tags, and cancel them by these"],

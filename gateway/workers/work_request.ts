@@ -7,7 +7,11 @@
 import { BEGUN_STEPS_MAX } from "../../actors/job/attempt/step_starts.ts";
 import type { WorkerHandler, WorkerKey } from "../../actors/declaration/worker_handler.ts";
 import { PAUSE_SCOPES, postponedReport } from "../../actors/job/attempt/postponement.ts";
-import { defaultOptionsIn, sharedFormOf } from "../../actors/job/default_options.ts";
+import {
+  defaultOptionsIn,
+  OWN_FAILURE_RULE,
+  sharedFormOf,
+} from "../../actors/job/default_options.ts";
 import { suspension } from "../../actors/job/attempt/suspension.ts";
 import {
   type JobRequestCall,
@@ -66,6 +70,7 @@ import { SMALL_VALUE_BYTES_MAX, VALUE_BYTES_MAX } from "../../actors/job/value_l
 import { scheduleFields } from "./declared_payloads.ts";
 import { whyStandIn, whyValueTooLarge } from "./reported_values.ts";
 import { boundedError, cutText, errorSchema } from "./reported_error.ts";
+import { type Allows, NEEDS_UPGRADE } from "../../services/versions/version_gate.ts";
 
 /** Bytes of a request: the largest value takes twice its size at most, and with its envelope it fits into a message between nodes. */
 export const WORK_BYTES_MAX = 7 * 1024 * 1024;
@@ -89,11 +94,18 @@ const handlerSchema = z.strictObject({
   ...declaredOptionsShape,
   grace: duration({ maxMs: 3_600_000, about: "The time to clean up after a stop order" })
     .optional(),
+  onFailure: userDefinedName.optional().meta({
+    description:
+      "The handler that gets a job when a job of this one fails for good, or misses its deadline.",
+  }),
   schedule: z.unknown().optional().refine(
     (value) => value === undefined || JSON.stringify(value).length <= SCHEDULE_CHARS_MAX,
     `must be at most ${SCHEDULE_CHARS_MAX} characters of JSON`,
   ),
-}).superRefine(({ name, schedule, retry, collect, sla }, context) => {
+}).superRefine(({ name, schedule, retry, collect, sla, onFailure }, context) => {
+  if (onFailure === name) {
+    context.addIssue({ code: "custom", path: ["onFailure"], message: OWN_FAILURE_RULE });
+  }
   if (collect && sla?.cancelAfter !== undefined) {
     const path = ["sla", "cancelAfter"];
     context.addIssue({ code: "custom", path, message: NO_CANCEL_AFTER_RULE });
@@ -444,7 +456,10 @@ export class DeclarationReader {
   /** Who has last sent a declaration's digest. A key that changes gets a new principal. */
   readonly #senders = new WeakMap<WorkerInfo, Principal>();
 
-  constructor(private readonly digests: WorkerService["digests"] | undefined) {}
+  constructor(
+    private readonly digests: WorkerService["digests"] | undefined,
+    private readonly allows: Allows,
+  ) {}
 
   read(sent: unknown, principal: Principal): WorkerInfo | Problem {
     const hasDigest = typeof sent === "object" && sent !== null && "declaration" in sent;
@@ -479,6 +494,10 @@ export class DeclarationReader {
     const worker = workerOf(checked.value.worker, { sent: sent as SentWorker, principal });
     const denied = denialOf(worker);
     if (denied !== null) return denied;
+    const early = !this.allows("onFailure") &&
+      worker.handlers.find(({ options }) => options?.onFailure !== undefined);
+    // The worker tries again, because the gate also closes for a moment when a node joins.
+    if (early) return new Problem("not-ready", `the onFailure of ${early.name} ${NEEDS_UPGRADE}`);
     if (this.#chars > REMEMBERED_CHARS_MAX) [this.#known, this.#chars] = [new Map(), 0];
     this.#known.set(text, { principal, worker });
     this.#chars += text.length;
@@ -541,8 +560,11 @@ function denialOf(worker: WorkerInfo): Problem | null {
     );
   }
   if (takesCommands(worker)) return null;
-  const handler = handlers.find(({ name }) => key.handlers?.includes(name) === false);
-  return handler ? forbidden(`the key doesn't allow the handler ${handler.name}`) : null;
+  const handler = handlers.flatMap((
+    { name, options },
+  ) => [name, String(options?.onFailure ?? name)])
+    .find((name) => key.handlers?.includes(name) === false);
+  return handler ? forbidden(`the key doesn't allow the handler ${handler}`) : null;
 }
 
 type SentReport = z.output<typeof reportSchema>;

@@ -10,7 +10,7 @@ import { DeclarationReader } from "./work_request.ts";
 
 Deno.test("a digest holds only for its worker, and for its key with the same rights", () => {
   const registry = new WorkerRegistry(new VirtualClock(), new Nodes("a" as InstanceId));
-  const reader = new DeclarationReader(registry);
+  const reader = new DeclarationReader(registry, () => true);
   const key: Principal = { ...ANONYMOUS_FULL_ACCESS, name: "billing" };
   const worker = reader.read({ id: "one", handlers: [{ name: "greet" }] }, key) as WorkerInfo;
   registry.requestBegan(worker);
@@ -30,7 +30,7 @@ Deno.test("a digest holds only for its worker, and for its key with the same rig
 
 Deno.test("a worker of a library from before the previous release is refused, also by its digest", () => {
   const registry = new WorkerRegistry(new VirtualClock(), new Nodes("a" as InstanceId));
-  const reader = new DeclarationReader(registry);
+  const reader = new DeclarationReader(registry, () => true);
   const read = (sent: unknown) => reader.read(sent, ANONYMOUS_FULL_ACCESS);
   const declared = (sdk: string) => read({ id: "one", sdk, handlers: [{ name: "greet" }] });
   assert.equal((declared("orrery-js/0.9.0 orrery-bullmq") as Problem).kind, "old-library");
@@ -41,4 +41,27 @@ Deno.test("a worker of a library from before the previous release is refused, al
   registry.requestBegan(old);
   const refusal = read({ id: "one", declaration: registry.digestOf(old) });
   assert.equal((refusal as Problem).kind, "old-library");
+});
+
+Deno.test("a key that is limited to some handlers can't name another in onFailure", () => {
+  const reader = new DeclarationReader(undefined, () => true);
+  const limits = { handlers: ["greet", "notify"], queue: null, waitingMax: null };
+  const naming = (onFailure: string) =>
+    reader.read({ id: "one", handlers: [{ name: "greet", onFailure }] }, {
+      ...ANONYMOUS_FULL_ACCESS,
+      limits,
+    });
+  assert.equal((naming("notify") as WorkerInfo).id, "one");
+  assert.equal((naming("refund") as Problem).kind, "forbidden");
+});
+
+Deno.test("a worker with onFailure waits until no node is left that would ignore it", () => {
+  let isUpgraded = false;
+  const reader = new DeclarationReader(undefined, () => isUpgraded);
+  const read = (handler: object) =>
+    reader.read({ id: "one", handlers: [{ name: "greet", ...handler }] }, ANONYMOUS_FULL_ACCESS);
+  assert.equal((read({}) as WorkerInfo).id, "one");
+  assert.equal((read({ onFailure: "notify" }) as Problem).status, 503);
+  isUpgraded = true;
+  assert.equal((read({ onFailure: "notify" }) as WorkerInfo).id, "one");
 });

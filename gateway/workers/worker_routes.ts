@@ -36,12 +36,14 @@ import { admitControl } from "../auth/control_requests.ts";
 import { takeReserve } from "./rate_reserves.ts";
 import { WaitingPolls } from "./waiting_polls.ts";
 import { attemptView, workAnswerSchema, workerListSchema, workerListView } from "./worker_views.ts";
+import type { Allows } from "../../services/versions/version_gate.ts";
 
 export interface WorkerRouteParts {
   readonly workers: WorkerService;
   readonly clock: Clock;
   readonly lifecycle: Lifecycle;
   readonly valueBytesMax: number;
+  readonly allows: Allows;
 }
 
 interface AnswerView extends Omit<WorkAnswer, "attempts"> {
@@ -104,7 +106,7 @@ export function workerRoutes(parts: WorkerRouteParts): Route[] {
 
 function workRoute(parts: WorkerRouteParts): Route {
   const { workers, clock } = parts;
-  const declarations = new DeclarationReader(workers.digests);
+  const declarations = new DeclarationReader(workers.digests, parts.allows);
   const answerWork = workAnswerer(parts);
   return route({
     method: "POST",

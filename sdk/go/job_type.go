@@ -17,6 +17,10 @@ type JobType[P, R any] struct {
 	Grace    time.Duration // how long a handler may clean up after its context ends; default: 5 s
 	Schedule *Schedule     // created when a worker with this handler starts
 
+	// OnFailure names the handler that gets a job with a [Failure] when a job of this type fails for good, or its
+	// SLA.CancelAfter cancels it.
+	OnFailure string
+
 	// Collect makes P the type of one item. Submitted items are gathered in lists, and each list runs as one job
 	// of the handler that [JobType.HandleList] makes. It needs Wait, has no Key, and is sent with each item.
 	Collect *Collect
@@ -32,6 +36,15 @@ type JobType[P, R any] struct {
 
 	Strict    bool // has no effect: every handler follows the rules of replays
 	NotStrict bool // is refused by [NewWorker]
+}
+
+// Failure is the payload of the job that [JobType.OnFailure] names. P is the payload of the job that has failed.
+// That may be why it has failed, so use [encoding/json.RawMessage] to get every failure.
+type Failure[P any] struct {
+	ID      string      `json:"id"`
+	Name    string      `json:"name"`
+	Payload P           `json:"payload"`
+	Error   ErrorReport `json:"error"`
 }
 
 // NoResult is the R of a [JobType] whose jobs have no result. See [JobType.HandleNoResult].
@@ -70,6 +83,7 @@ func newHandler[P, R, Payload any](
 	set(declaration, "queue", t.Queue)
 	set(declaration, "timeout", millis(t.Timeout))
 	set(declaration, "grace", millis(t.Grace))
+	set(declaration, "onFailure", t.OnFailure)
 	if t.Retry != nil {
 		declaration["retry"] = t.Retry.fields()
 	}

@@ -31,6 +31,7 @@ export interface Feature {
 
 export const FEATURES = {
   submitOrder: { title: "the order of submissions in the step reports of workers" },
+  onFailure: { title: "handlers with onFailure" },
   handledChildren: { title: "failed children that are left out of the inbox and of alerts" },
   completion: { title: "completing a job by hand" },
   exhausted: {

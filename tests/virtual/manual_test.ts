@@ -22,8 +22,8 @@ type HandlerFile = Readonly<Record<string, Handler>> & { readonly default: Handl
 /** A Thursday, before a Friday that is a holiday. */
 const START = "2026-12-31T12:00:00Z";
 
-/** What the examples log themselves, and the record of an undo. */
-const OWN_LINE = /^\S+ (imported |the step "\w+" (is being|was) undone)/;
+/** What the examples log themselves, and the records of an undo and of `onFailure`. */
+const OWN_LINE = /^\S+ (imported |the step "\w+" (is being|was) undone|onFailure: created)/;
 
 function startNode(handlers: readonly Handler[] = [], config: Record<string, unknown> = {}) {
   const logged: string[] = [];
@@ -104,7 +104,12 @@ testPage("retries.md", async (page, setup) => {
   const newsletter = await page.import<HandlerFile>("=== 429", { scope: { fetch, url: "" } });
   const crm = { sync: failing(Infinity) };
   const sync = await page.import<HandlerFile>("retryAfter", { scope: { crm } });
+  const told: string[] = [];
+  const renewal = await page.import<Record<string, HandlerFile["default"]>>("onFailure", {
+    scope: { pay: failing(Infinity), tellSupport: (text: string) => void told.push(text) },
+  });
   const { client, sh, pass, ended, jobs } = setup([
+    ...Object.values(renewal),
     mail.default,
     charge.default,
     { name: "gone", run: await page.run("retryable: false") },
@@ -115,6 +120,9 @@ testPage("retries.md", async (page, setup) => {
   assertAbout(delaysOf(await ended("newsletter", ["ann", "bob"])), [7_200]);
   assert.deepEqual(mailed, ["ann", "bob", "ann"]);
   assertAbout(delaysOf(await ended("sync")), [60, 600, 7_200]);
+  const renewed = await ended("renew", "ann");
+  await pass("1s");
+  assert.deepEqual(told, [`${renewed.id} of ann: ${renewed.error?.message}`]);
   for (
     const [name, message] of [["charge", "the card was declined"], ["gone", "no such customer"]]
   ) {

@@ -30,7 +30,7 @@ const WHAT = "job body";
  * u unique key · o the delivery is its own · i inherited retry rules · p most postponements · n order of its call from SQL ·
  * w ordered keys of its callers · C its list [key, wait ms, size, most bytes, count], or false · k incarnation ·
  * q it keeps its place · V the variant of an item ·
- * A it is an attached call · P it follows a priority. Not to be used again: M, T.
+ * F the handlers whose failures it follows · A it is an attached call · P it follows a priority. Not to be used again: M, T.
  */
 const KNOWN = new Set("nqprytszogkcxfedwlaviuhbmjLODE_");
 /**
@@ -92,6 +92,7 @@ export function encodeBody(spec: JobSpec, createdAtMs: number): string {
     k: spec.incarnation,
     q: spec.keepsPlace && 1,
     A: spec.isAttached && 1,
+    F: spec.failedHandlers,
     P: spec.followsPriority && 1,
   });
   return `[${spec.payload.length},${spec.payload},${annotated}]`;
@@ -163,6 +164,7 @@ export function decodeBody(text: string, createdAtMs: number): JobSpec {
   if (maxPostponements !== undefined) spec.maxPostponements = maxPostponements;
   if (annotations.raw("C") !== undefined) spec.collect = decodeList(annotations, fields);
   if (annotations.number("o", 0) === 1) spec.hasOwnDelivery = true;
+  if (annotations.raw("F") !== undefined) spec.failedHandlers = annotations.texts("F");
   if (annotations.number("A", 0) === 1) spec.isAttached = true;
   if (annotations.number("q", 0) === 1) spec.keepsPlace = true;
   if (annotations.number("P", 0) === 1) spec.followsPriority = true;

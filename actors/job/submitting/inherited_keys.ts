@@ -6,7 +6,8 @@
  *
  * Invariants: submit.IK1. A key that a handler has named or declined stays. submit.IK2. A child that has inherited its
  * key takes no place in that key's order, because whoever has the turn may be waiting for it. Nor does one that names a
- * key whose turn one of its callers has. submit.IK3. A job's log says once that its new jobs wait behind a job that goes on.
+ * key whose turn one of its callers has, nor the job of such a child's `onFailure`.
+ * submit.IK3. A job's log says once that its new jobs wait behind a job that goes on.
  * submit.IK4. In a queue that was stored without `perKey.inherit`, new jobs get their key's limits and pause, but no place
  * in its order, and items get no key. 0.10.0 stored a chosen false so too, and these two could block a key or split a list.
  * Not here: when a submitted job takes its place (order.T7).
@@ -117,7 +118,8 @@ function keyedJob(
   if (!(inherits ?? !isItem(spec))) return { spec }; // (submit.IK4)
   const heir = { ...spec, concurrencyKey: key };
   // (submit.IK2, submit.IK4)
-  if (isAwaited || !inherits) return { spec: { ...heir, keyOrigin: "caller" } };
+  const followsChild = spec.failedHandlers && creator.turns.includes(turnOf(heir));
+  if (isAwaited || followsChild || !inherits) return { spec: { ...heir, keyOrigin: "caller" } };
   if (!rules.isOrdered(heir.queue)) return { spec: heir };
   const withPlace = { ...heir, keyOrigin: "submitter" } as const;
   return { spec: withPlace, warning: whyHeldUp(withPlace, creator) };

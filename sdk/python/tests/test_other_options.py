@@ -14,7 +14,7 @@ import orrery
         ("retries", 'did you mean retry={"attempts": …}? It counts the first run too.'),
         ("cron", 'did you mean schedule={"cron": …}?'),
         ("concurrency", "`orrery queue NAME --concurrency 5`"),
-        ("on_failure", "give steps the option undo"),
+        ("on_error", "name another handler in on_failure"),
         ("removeOnComplete", 'retention={"completed": …}'),
         ("start_to_close_timeout", "did you mean timeout?"),
         ("execution_timeout", 'sla={"cancel_after": …}'),

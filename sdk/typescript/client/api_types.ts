@@ -5353,6 +5353,8 @@ export interface components {
                 };
                 /** @description The time to clean up after a stop order. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 3600000 ms. */
                 readonly grace?: number | string;
+                /** @description The handler that gets a job when a job of this one fails for good, or misses its deadline. */
+                readonly onFailure?: string;
                 readonly schedule?: unknown;
             }[];
             readonly queues?: readonly string[];

@@ -82,6 +82,7 @@ export function drawCase(seed: number): Case {
       (_, at) => places.includes(at) ? random.pick(FAULTS) : undefined,
     ),
     job: withCancelAfter(Object.assign({}, ...some(OPTIONS)), random.fork("cancelAfter")),
+    hasOnFailure: random.fork("onFailure").chance(0.4),
     async rest(ctx, payload) {
       for (const call of calls) await call(ctx, payload);
     },

@@ -6,6 +6,7 @@ import { apply } from "./answers.ts";
 import { COMMANDS, type Maker } from "./commands.ts";
 import { Promises } from "./promises.ts";
 import { arePossible, impose, lift, REASONS } from "./reasons.ts";
+import { Reports } from "./reports.ts";
 import { type Job, type Program, Scene, type SceneOptions, Violation } from "./scene.ts";
 import type { Fault, Json } from "./site.ts";
 import { checkStreams } from "./streams.ts";
@@ -20,6 +21,8 @@ export interface Case {
   /** Further options of the subject, and what its handler does after its waits. */
   readonly job?: Json;
   readonly rest?: Program;
+  /** The subject's handler has `onFailure`. */
+  readonly hasOnFailure?: boolean;
 }
 
 export interface Verdict {
@@ -32,6 +35,7 @@ export interface Verdict {
 export async function runCase(one: Case, options: SceneOptions): Promise<Verdict> {
   const scene = new Scene(options);
   const { site, trace } = scene;
+  if (one.hasOnFailure) scene.reports = new Reports();
   const promises = new Promises(scene);
   const faults = [...one.faults ?? []];
   const nextFault = () => {
@@ -62,6 +66,7 @@ export async function runCase(one: Case, options: SceneOptions): Promise<Verdict
       await site.heal();
     });
     await checkStreams(scene);
+    for (const problem of scene.reports?.problems() ?? []) scene.check(false, "onFailure", problem);
   } catch (error) {
     if (!(error instanceof Violation)) throw error;
     scene.violations.push(error);

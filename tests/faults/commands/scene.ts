@@ -4,6 +4,7 @@
  * @module
  */
 import { defineJob, type HandlerContext } from "../../../handler/define.ts";
+import { REPORT, type Reports } from "./reports.ts";
 import { type Json, Site, type SiteOptions } from "./site.ts";
 
 export const HOUR_MS = 3_600_000;
@@ -88,6 +89,8 @@ export class Scene {
   /** The subject depends on the job `parent`, and nobody has been told otherwise. */
   hasParent = false;
   isOrdered = false;
+  /** Present if the handler `work` has `onFailure`. */
+  reports: Reports | undefined;
   /** From now on, no handler fails or hangs. */
   isMended = false;
   readonly mended = Promise.withResolvers<void>();
@@ -95,10 +98,12 @@ export class Scene {
   readonly #incarnations = new Map<string, string>();
 
   constructor(readonly options: SceneOptions) {
-    this.site = new Site(options, (isAlive) =>
-      ["work", "side"].map((name) =>
+    this.site = new Site(options, (isAlive) => [
+      ...this.reports ? [this.reports.handler] : [],
+      ...["work", "side"].map((name) =>
         defineJob({
           name,
+          ...(name === "work" && this.reports && { onFailure: REPORT }),
           run: async (ctx, payload: Payload) => {
             if (!isAlive()) return;
             const { jobId: id, queue, concurrencyKey } = ctx;
@@ -108,7 +113,8 @@ export class Scene {
             this.returned.add(id);
           },
         })
-      ));
+      ),
+    ]);
   }
 
   /** As the function `expect`, but the case goes on, so that one fault doesn't hide the next. */
@@ -156,7 +162,9 @@ export class Scene {
   }
 
   async read(): Promise<readonly Job[]> {
-    const jobs = (await this.ask("GET /jobs?limit=100")).jobs as Job[];
+    const all = (await this.ask("GET /jobs?limit=100")).jobs as Job[];
+    const jobs = all.filter(({ name }) => name !== REPORT);
+    this.reports?.see(jobs, "work");
     const shown = jobs.map(({ id, state, waiting }) =>
       `${id} ${state}${waiting ? ` (${waiting.reason})` : ""}`
     );

@@ -55,7 +55,7 @@ from ._handler.definition import Handler
 from ._handler.lists import CollectingHandler
 from ._handler.middleware import Middleware
 from ._handler.step_options import StepWith, Undo
-from ._job import Collected, Job, JobState
+from ._job import Collected, Job, JobFailure, JobState
 from ._protocol.metadata import job_metadata
 from ._protocol.options import NO_KEY, NewJob, Retry, SubmitOptions
 from ._protocol.task_settings import Submission, configure_tasks
@@ -105,6 +105,7 @@ __all__ = [
     "InvalidPayloadError",
     "Job",
     "JobError",
+    "JobFailure",
     "JobHandle",
     "JobLogHandler",
     "JobNotCompletedError",

@@ -44,6 +44,17 @@ class Collected:
 
 
 @dataclass(frozen=True)
+class JobFailure:
+    """The payload of the job that a handler's `on_failure` names: the job that has failed."""
+
+    id: str
+    name: str
+    payload: Any
+    error: dict[str, Any]
+    """With `name` and `message`."""
+
+
+@dataclass(frozen=True)
 class Job:
     """A job at the moment when it was read. `raw` has all fields of `GET /job/{id}`."""
 

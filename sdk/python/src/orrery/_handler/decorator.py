@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Callable, Coroutine, Mapping
 from typing import Any, Generic, Literal, TypeVar, Unpack, overload
 
-from .._protocol.options import DeclaredCollect, JobDefaults, Retry
+from .._protocol.options import DeclaredCollect, JobDefaults, Named, Retry
 from .._protocol.task_settings import Delivery
 from .._upgrades import check_strict
 from .._values.durations import Duration
 from .context.async_context import AsyncContext
 from .context.sync_context import Context
-from .definition import Handler, Schedules, checked_defaults, declared_of
+from .definition import Handler, Schedules, checked_defaults, declared_of, failure_handler_name
 from .lists import CollectingHandler
 
 P = TypeVar("P")
@@ -66,6 +66,7 @@ def handler(
     schedule: Schedules | None = None,
     strict: bool | None = None,
     delivery: Delivery | None = None,
+    on_failure: str | Named | None = None,
     **defaults: Unpack[JobDefaults],
 ) -> _Decorator[Literal[False]]: ...
 @overload
@@ -80,6 +81,7 @@ def handler(
     schedule: Schedules | None = None,
     strict: bool | None = None,
     delivery: Delivery | None = None,
+    on_failure: str | Named | None = None,
     **defaults: Unpack[JobDefaults],
 ) -> _Decorator[Literal[True]]: ...
 def handler(
@@ -92,6 +94,7 @@ def handler(
     schedule: Schedules | None = None,
     strict: bool | None = None,
     delivery: Delivery | None = None,
+    on_failure: str | Named | None = None,
     collect: DeclaredCollect | None = None,
     **defaults: Unpack[JobDefaults],
 ) -> Handler[Any, Any] | _Decorator[Any]:
@@ -107,6 +110,8 @@ def handler(
             several, each has an `id`. It takes the options of jobs too, except `queue`.
         strict: has no effect, and can only be `True`: every handler is strict.
         delivery: of jobs without their own.
+        on_failure: the handler, or its name, that gets a job with a `JobFailure` when a job of
+            this one fails for good, or its `cancel_after` cancels it.
         collect: such as `{"wait": "5m", "size": 100}`. Each submission is then one item, and the
             function gets a list of them.
         defaults: likewise `priority`, `expires`, `sla`, `tags`, `retention`, `concurrency_key`,
@@ -120,6 +125,7 @@ def handler(
         grace=grace,
         schedule=schedule,
         delivery=delivery,
+        on_failure=failure_handler_name(on_failure),
         collect=collect,
         **checked_defaults(defaults, "handler"),
     )

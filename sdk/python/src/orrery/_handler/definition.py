@@ -217,6 +217,16 @@ def declared_of(**arguments: object) -> dict[str, Any]:
     return {key: value for key, value in arguments.items() if value is not None}
 
 
+def failure_handler_name(on_failure: object) -> str | None:
+    name = on_failure.name if isinstance(on_failure, Handler) else on_failure
+    if name is None or isinstance(name, str):
+        return name
+    raise TypeError(
+        "on_failure must be a handler or its name, because it runs as a job of its own: "
+        "decorate the function with @orrery.handler"
+    )
+
+
 def checked_defaults(defaults: JobDefaults, decorator: str) -> JobDefaults:
     if unknown := defaults.keys() - JobDefaults.__annotations__.keys():
         first = f"{decorator}() got an unexpected keyword argument {min(unknown)!r}"

@@ -15,7 +15,7 @@ ADVICE: tuple[tuple[str, str], ...] = (
     ("^(delay|startdelay|countdown|eta|runat)$", "submit its jobs with the option delay or run_at"),
     ("^(triggers?|event)$", "submit its jobs by the handler's name, or run them periodically with schedule={\"cron\": …}"),
     ("^timeouts$", "use expires for a job's start, and sla={\"cancel_after\": …} for its end"),
-    ("^(onfailure|onfailed|onerror|linkerror)$", "to clean up after a failure, give steps the option undo; to hear of failed jobs, add an alert rule or a webhook"),
+    ("^(onfailure|onfailed|onerror|linkerror)$", "to run code after a failure, name another handler in on_failure; to clean up, give steps the option undo"),
     ("^oncancel(led|lation)?$", "to clean up after a cancellation, give steps the option undo"),
     ("^cancel(on)?$", "submit its jobs with an id or with tags, and cancel them by these"),
     ("^(middleware|interceptors)$", "give the worker the option middleware"),

@@ -40,11 +40,12 @@ from .._handler.definition import (
     checked_defaults,
     declared_of,
     declared_tasks,
+    failure_handler_name,
     note_task,
 )
 from .._handler.middleware import hooks_of
 from .._protocol.ids import new_id
-from .._protocol.options import JobDefaults, Retry, SubmitOptions
+from .._protocol.options import JobDefaults, Named, Retry, SubmitOptions
 from .._protocol.task_results import read_any_result, write_task_result
 from .._protocol.task_settings import Delivery, task_settings
 from .._upgrades import check_strict
@@ -414,6 +415,7 @@ def task(
     schedule: Schedules | None = None,
     strict: bool | None = None,
     delivery: Delivery | None = None,
+    on_failure: str | Named | None = None,
     base: type[TaskBase] | None = None,
     **defaults: Unpack[JobDefaults],
 ) -> _Decorator: ...
@@ -427,6 +429,7 @@ def task(
     schedule: Schedules | None = None,
     strict: bool | None = None,
     delivery: Delivery | None = None,
+    on_failure: str | Named | None = None,
     base: type[TaskBase] | None = None,
     **defaults: Unpack[JobDefaults],
 ) -> Task[..., Any] | _Decorator:
@@ -444,6 +447,7 @@ def task(
         grace=grace,
         schedule=schedule,
         delivery=delivery,
+        on_failure=failure_handler_name(on_failure),
         base=base,
         **defaults,
     )

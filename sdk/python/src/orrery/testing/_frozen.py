@@ -50,6 +50,8 @@ def refuse_declared_options(request: Mapping[str, Any], handlers: Handlers) -> N
     name = request.get("name")
     if isinstance(name, str) and name in handlers:
         _refuse_new_options(handlers[name].declaration, name)
+        if "onFailure" in handlers[name].declaration:
+            raise not_modelled(f"option on_failure, which the job {name} has")
 
 
 def refuse_new_retry_options(fields: Mapping[str, Any]) -> None:
