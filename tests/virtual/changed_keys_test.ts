@@ -9,7 +9,8 @@ import { effects } from "../support/workflow_node.ts";
 /** A job on a node that holds it at a mismatch, as a real one does. */
 async function started(run: (ctx: HandlerContext) => unknown) {
   const startMs = Date.parse("2027-01-10T12:00:00Z");
-  const world = makeWorld({ handlers: [{ name: "main", run }], startMs, holdsJobs: true });
+  const handlers = [{ name: "main", run }];
+  const world = makeWorld({ handlers, config: {}, startMs, holdsJobs: true });
   const time = new TimeKeeper(world, { patienceMs: 5 });
   const client = createClient({
     url: "http://localhost",
