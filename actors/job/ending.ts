@@ -55,7 +55,7 @@ import { cancelLate, DEADLINE_ERROR_NAME, isPastCancelTime } from "./deadlines/c
 import { cancelAtMs } from "./deadlines/cancel_time.ts";
 import { expiryOf, isExpired, outlivedExpiryLine } from "./deadlines/expiry.ts";
 import { type DeclaresHold, failOrHold, type LastEnd } from "./failure/exhaustion.ts";
-import { hasHold, holdOf, isHeldTry, isMismatch, released } from "./failure/hold.ts";
+import { hasHold, holdOf, isExhausted, isHeldTry, isMismatch, released } from "./failure/hold.ts";
 import type { JobEffect, JobMessage, JobReply } from "./messages.ts";
 import {
   afterProgress,
@@ -202,9 +202,11 @@ function hasRunToItsEnd(outcome: AttemptOutcome): boolean {
 }
 
 /** A worker logs an end, and tells its application, by what the job has become. */
-function replyToWorker({ state, error }: JobState): JobReply {
+function replyToWorker(job: JobState): JobReply {
+  const { state, error } = job;
   if (error === null || state !== "retrying" && state !== "failed") return { kind: "done", state };
-  return { kind: "done", state, error: { name: error.name, message: error.message } };
+  const held = isExhausted(job) && { held: true as const };
+  return { kind: "done", state, error: { name: error.name, message: error.message }, ...held };
 }
 
 /**

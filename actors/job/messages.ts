@@ -445,6 +445,8 @@ export type JobReply =
     readonly dropped?: number;
     /** To the end of a worker's attempt: what the job is now. */
     readonly state?: JobStateName;
+    /** With `state`: the job is held instead of failed. */
+    readonly held?: true;
     /** With `state`: why the attempt has failed. */
     readonly error?: Pick<ErrorReport, "name" | "message">;
   }

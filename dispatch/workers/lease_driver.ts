@@ -552,10 +552,10 @@ export class Lease implements Execution {
     }
   }
 
-  #answerTo({ state, error }: EndAnswer): EndAnswer {
+  #answerTo({ state, error, held }: EndAnswer): EndAnswer {
     if (state === undefined) return {};
     const isKnown = this.#reportedEnd === "error" || this.#reportedEnd === "timeout";
-    return error === undefined || isKnown ? { state } : { state, error };
+    return { state, ...(error && !isKnown && { error }), ...(held && { held }) };
   }
 
   /** The lease has run out (worker.L6). */

@@ -169,7 +169,7 @@ export type Report =
   );
 
 /** What has become of a job through the end of its attempt; `error`: a failure that the worker didn't report. */
-export type EndAnswer = Pick<Extract<JobReply, { kind: "done" }>, "state" | "error">;
+export type EndAnswer = Pick<Extract<JobReply, { kind: "done" }>, "state" | "error" | "held">;
 
 export type Verdict =
   /** `recoveredAttempts`: the stored step has raised the attempt's `maxAttempts` by so many. */

@@ -110,6 +110,7 @@ export const workAnswerSchema = z.object({
     retryable: z.boolean().optional(),
     recoveredAttempts: z.int().optional(),
     state: z.enum(JOB_STATES).optional(),
+    held: z.boolean().optional(),
     error: z.object({ name: z.string(), message: z.string() }).optional(),
     begun: z.boolean().optional(),
     ended: z.array(z.object(outcomeShape)).optional(),

@@ -3,7 +3,7 @@
  * @module
  */
 import { isBlockedBy } from "../../actors/job/blockers.ts";
-import { isHeld } from "../../actors/job/failure/hold.ts";
+import { isExhausted, isHeld } from "../../actors/job/failure/hold.ts";
 import type { ErrorReport } from "../../actors/job/attempt/error.ts";
 import { CONTINUED_NAME } from "../../actors/job/attempt/postponement.ts";
 import { WAITING } from "../../actors/job/attempt/suspension.ts";
@@ -91,6 +91,9 @@ export function jobTexts(job: JobState, sinceMs: number, paint: Paint): string[]
     );
     const more = waits.length > WAITS_SHOWN_MAX ? ", …" : "";
     return [...texts, `waits for ${waits.slice(0, WAITS_SHOWN_MAX).join(", ")}${more}`];
+  }
+  if (isExhausted(job) && failed.length > 0) {
+    return [...texts, `${paint("red", "held")} until you retry, complete or cancel it`];
   }
   if (isHeld(job) && failed.length > 0) {
     return [...texts, `${paint("red", "held")}, and tried again at ${timeText(job.runAtMs)}`];

@@ -44,7 +44,7 @@ func (w *Worker) tellEnd(a *attempt, end *reportBody, v verdict) {
 			a.logWarning("orrery: a job was cancelled, because its SLA.CancelAfter has run out")
 		}
 		if err != nil {
-			w.tellFailure(a, err, a.stateAfter(end, v))
+			w.tellFailure(a, err, a.stateAfter(end, v), v.Held)
 		} else if isCompleted {
 			w.listeners.completed(a.contextAfterEnd(), json.RawMessage(end.Result))
 		}
@@ -81,7 +81,7 @@ func (a *attempt) stateAfter(end *reportBody, v verdict) State {
 	}
 }
 
-func (w *Worker) tellFailure(a *attempt, err error, state State) {
+func (w *Worker) tellFailure(a *attempt, err error, state State, isHeld bool) {
 	level, message, listener := slog.LevelWarn, "orrery: an attempt failed, and its job will be retried", w.listeners.retry
 	switch state {
 	case StateFailed:
@@ -93,6 +93,8 @@ func (w *Worker) tellFailure(a *attempt, err error, state State) {
 	default:
 		if asError[*mismatch](err) != nil {
 			level, message = slog.LevelError, "orrery: a job is held, because its handler can't be replayed safely"
+		} else if isHeld {
+			level, message = slog.LevelError, "orrery: an attempt failed, and its job is held until you retry, complete or cancel it"
 		}
 	}
 	fields := []any{"job", a.JobID, "handler", a.Name, "attempt", a.Attempt, "error", err}

@@ -321,6 +321,7 @@ type verdict struct {
 	RecoveredAttempts int64 `json:"recoveredAttempts"` // the stored step has raised the attempt's MaxAttempts by so many
 
 	State State        `json:"state"` // of the job after an end
+	Held  bool         `json:"held"`  // it waits for a person instead of failing
 	Error *ErrorReport `json:"error"` // a failure that the node has recorded instead of that end
 
 	Begun    bool           `json:"begun"`

@@ -6,6 +6,7 @@
  * time. Schedules without problems cost nothing.
  * @module
  */
+import { isExhausted } from "../../actors/job/failure/hold.ts";
 import { isOverFor, ownJob } from "../../actors/job/ownership.ts";
 import { makerOf } from "../../actors/schedule/codec.ts";
 import { scheduleActorId } from "../../actors/schedule/ids.ts";
@@ -78,7 +79,11 @@ async function findBlocker(
   return { ...unfinishedRun(run.id), ...record && explained(record) };
 }
 
-function explained({ job: { state }, waiting }: JobRecord): Partial<Blocker> {
+function explained({ job, waiting }: JobRecord): Partial<Blocker> {
+  const { state } = job;
+  if (isExhausted(job)) {
+    return { status: "is held", advice: "check its error, then retry, complete or cancel it" };
+  }
   if (waiting !== null) {
     const advice = waiting.reason.endsWith("-paused")
       ? "end that pause, or pause the schedule too"

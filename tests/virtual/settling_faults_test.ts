@@ -27,6 +27,16 @@ Deno.test("an at-most-once job is held when the only worker that declares that h
   assert.deepEqual(await workerOf("other").poll(), []);
 });
 
+Deno.test("a worker is told that its job is held", async () => {
+  const { workerOf, submit } = await protocolNode();
+  await submit({ retry: { attempts: 1, ...HOLD } });
+  const worker = workerOf("w");
+  const failed = { kind: "failed", error: { name: "Error", message: "no answer" } };
+  assert.deepEqual(await worker.report(only(await worker.poll()), failed), [
+    { verdict: "ok", state: "retrying", held: true },
+  ]);
+});
+
 Deno.test("of a completion, a start and a rival, one wins, wherever the node is killed", async () => {
   const winners = new Set<string>();
   for (let seed = 1; seed <= 36; seed++) {

@@ -5238,6 +5238,7 @@ export interface components {
                 readonly recoveredAttempts?: number;
                 /** @enum {string} */
                 readonly state?: "scheduled" | "pending" | "running" | "retrying" | "completed" | "failed" | "cancelled";
+                readonly held?: boolean;
                 readonly error?: {
                     readonly name: string;
                     readonly message: string;
@@ -10583,6 +10584,7 @@ export interface operations {
                         readonly recoveredAttempts?: number;
                         /** @enum {string} */
                         readonly state?: "scheduled" | "pending" | "running" | "retrying" | "completed" | "failed" | "cancelled";
+                        readonly held?: boolean;
                         readonly error?: {
                             readonly name: string;
                             readonly message: string;

@@ -84,7 +84,7 @@ export class Events {
     const error = isThrown ? asError(ending.thrown, report) : errorOf(report);
     noteThrown(ctx, error);
     const guess = mayRetry(end, attempt) ? "retrying" : "failed";
-    const state = isStored ? verdict.state ?? guess : undefined;
+    const state = isStored ? verdict.held ? "held" : verdict.state ?? guess : undefined;
     context.runInAsyncScope(() => this.#failed(attempt, state, { ctx, payload, error }));
   }
 
@@ -179,6 +179,7 @@ export class Events {
     if (state === "cancelled") return log("warn", "was cancelled");
     if (state !== "failed") {
       if (event.error.name === REPLAY_MISMATCH) tell("error", "is held until its code fits again");
+      else if (state === "held") log("error", "is held until you retry, complete or cancel it");
       else log("warn", "will be retried");
       return this.#emit("retry", event, attempt);
     }

@@ -144,6 +144,8 @@ export interface Verdict extends Omit<WaitAnswer, "refusal"> {
   readonly recoveredAttempts?: number;
   /** What an end has made of its job. */
   readonly state?: "completed" | "retrying" | "failed" | "cancelled" | "scheduled" | "pending";
+  /** The job waits for a person instead of failing. */
+  readonly held?: boolean;
   /** A failure that the node has recorded in place of the reported end. */
   readonly error?: ErrorReport;
 }

@@ -28,12 +28,14 @@ def test_a_held_child_is_completed_by_hand(rig: Rig) -> None:
         child.complete(1)
 
 
-def test_a_held_job_is_retried(rig: Rig, effects: Effects) -> None:
+def test_a_held_job_is_retried(
+    rig: Rig, effects: Effects, caplog: pytest.LogCaptureFixture
+) -> None:
     async def run(ctx: orrery.AsyncContext, _: None) -> Any:
         return await ctx.step("pay", effects.do, "pay", 1)
 
     job = rig.start(run, retry={"attempts": 1, "exhausted": "hold"})
-    until(lambda: job.get().is_held)
+    until(lambda: "is held until you retry" in caplog.text)
     job.retry()
     assert result_of(job) == "pay"
 

@@ -95,6 +95,8 @@ def _announce(attempt: Attempt, verdict: Verdict, wait_for: Await) -> None:
             "unknown": (logging.WARNING, _UNCONFIRMED, []),
         }.get(state, (logging.WARNING, "and will be retried", hooks.on_retry))
         ended = "failed"
+        if verdict.get("held"):
+            level, message = logging.ERROR, "and is held until you retry, complete or cancel it"
         if attempt.is_mismatched and state not in ("failed", "cancelled", "unknown"):
             ended, message = "stopped", "and the job is held until its code fits its history"
         if kind == "timeout" and "hasDefaultTimeout" in attempt.data:
