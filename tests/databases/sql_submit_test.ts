@@ -84,7 +84,8 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
   },
 
   async "arguments and options are those of POST /job"({ app, client }) {
-    const options = { retry: { attempts: 1 }, timeout: "30s", delivery: "at-most-once" };
+    const retry = { attempts: 1, exhausted: "hold" };
+    const options = { retry, timeout: "30s", delivery: "at-most-once" };
     const id = await app.submit(
       `'payload', queue => 'mail', priority => 4, run_at => '2100-01-01 12:00:00.0004+02',
        tags => '{a,b}', concurrency_key => 'c-7', id => 'own-1', options => $1`,
