@@ -8,18 +8,24 @@ function load(file: object, args: string[] = [], env: Record<string, string> = {
   return { ...outcome.config, defaults: null };
 }
 
-Deno.test("defaults stands for a timeout that steps restart, in the file, a flag or a variable", () => {
-  const spelled = load({ handlers: { timeout: "10m", stepsRestartTimeout: true } });
+Deno.test("defaults stands for an idle timeout, in the file, a flag or a variable", () => {
+  const spelled = load({ handlers: { idleTimeout: "10m" } });
   assert.deepEqual(load({ defaults: "0.10" }), spelled);
   assert.deepEqual(load({}, ["--defaults", "0.10"]), spelled);
   assert.deepEqual(load({}, [], { ORRERY_DEFAULTS: "0.10" }), spelled);
-  assert.equal(load({}).handlers.timeoutMs, null);
+  assert.equal(load({}).handlers.idleTimeoutMs, null);
 });
 
 Deno.test("explicit fields win over the defaults (config.F1)", () => {
-  const declined = { handlers: { timeout: "none", stepsRestartTimeout: false } };
+  const declined = { handlers: { idleTimeout: "none" } };
   assert.deepEqual(load(declined, ["--defaults", "0.10"]), load({}));
-  assert.equal(load({ defaults: "0.10" }, ["--handlers", "jobs"]).handlers.timeoutMs, 600_000);
+  assert.equal(load({ defaults: "0.10" }, ["--handlers", "jobs"]).handlers.idleTimeoutMs, 600_000);
+});
+
+Deno.test("a timeout beside defaults is refused, with both spellings", () => {
+  const beside = (timeout: string) => () => load({ handlers: { timeout } }, ["--defaults", "0.10"]);
+  assert.throws(beside("1h"), /handlers.timeout: .*idleTimeout: "1h" instead.* keep timeout: "1h"/);
+  assert.throws(beside("none"), /Remove both/);
 });
 
 Deno.test("handlers.strict may be true, which changes nothing", () => {
@@ -30,6 +36,8 @@ Deno.test("values and settings of earlier releases are refused, with the upgrade
   const files = {
     "defaults": { defaults: "0.9" },
     "handlers.strict": { handlers: { strict: false } },
+    "handlers.stepsRestartTimeout": { handlers: { stepsRestartTimeout: true } },
+    "jobs.progressResetsPostponements": { jobs: { progressResetsPostponements: true } },
     "inherit": { inherit: { retry: true } },
     "jobs.strictSignalKeys": { jobs: { strictSignalKeys: true } },
     "schedules.pauseUndeclared": { schedules: { pauseUndeclared: "never" } },

@@ -16,7 +16,7 @@ import type { KnownSections, Problem } from "./problem.ts";
 import { checkRelations, duplicateKeys } from "./relations.ts";
 import { type Config, type SectionName, SECTIONS } from "./schema.ts";
 import { notesOf, warningsOf } from "./warnings.ts";
-import { DEFAULTS, DEFAULTS_OPTIONS } from "../runtime/defaults.ts";
+import { DEFAULTS, DEFAULTS_IDLE_TIMEOUT, timeoutBesideDefaultsRule } from "../runtime/defaults.ts";
 
 export interface ConfigSources {
   readonly args: readonly string[];
@@ -60,6 +60,7 @@ export function loadConfig(sources: ConfigSources): LoadOutcome {
     ...command.problems,
     ...file.problems,
     ...calendars.problems,
+    ...defaultsProblems(merged),
     ...[...checked.problems, ...checkRelations(checked.sections)].map((problem) => ({
       ...problem,
       path: sourceOf(problem.path, settings),
@@ -145,11 +146,16 @@ function overlay(content: Section, settings: readonly Setting[]): Section {
   return merged;
 }
 
-/** Adds the fields that `defaults` stands for, where they are missing (config.F1). */
+/** Adds the field that `defaults` stands for, if it is missing (config.F1). */
 function withDefaults(content: Section): Section {
   const { defaults, handlers = {} } = content;
   if (defaults !== DEFAULTS || !isSection(handlers)) return content;
-  return { ...content, handlers: { ...DEFAULTS_OPTIONS, ...handlers } };
+  return { ...content, handlers: { idleTimeout: DEFAULTS_IDLE_TIMEOUT, ...handlers } };
+}
+
+function defaultsProblems({ defaults, handlers }: Section): Problem[] {
+  if (defaults !== DEFAULTS || !isSection(handlers) || handlers["timeout"] === undefined) return [];
+  return [{ path: "handlers.timeout", message: timeoutBesideDefaultsRule(handlers["timeout"]) }];
 }
 
 function checkSections(content: Section): {

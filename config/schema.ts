@@ -36,8 +36,14 @@ const YEAR_MS = 365 * DAY_MS;
 const defaultsName = z.enum([DEFAULTS], { error: ({ input }) => defaultsRule(input) });
 const defaults = field(defaultsName.nullable().default(null), {
   description:
-    'Sets `handlers.timeout` to "10m" and turns on `handlers.stepsRestartTimeout`, unless you set those yourself.',
+    'Sets `handlers.idleTimeout` to "10m", unless you set that yourself. It is refused beside `handlers.timeout`.',
 });
+
+function timeLimit() {
+  return z.union([z.enum([NO_TIMEOUT]), duration({ minMs: 1, maxMs: 7 * DAY_MS })], {
+    error: 'must be a duration of up to 7 days, such as "10m", or "none"',
+  }).prefault(NO_TIMEOUT);
+}
 
 const node = z.strictObject({
   id: field(name().default("a"), {
@@ -188,22 +194,23 @@ const handlers = z.strictObject({
   strict: field(z.literal(true, STRICT_RULE).default(true), {
     description: "Has no effect, because every handler is strict.",
   }),
-  timeout: field(
-    z.union([z.enum([NO_TIMEOUT]), duration({ minMs: 1, maxMs: 7 * DAY_MS })], {
-      error: 'must be a duration of up to 7 days, such as "10m", or "none"',
-    }).prefault(NO_TIMEOUT),
-    { description: "The timeout of the folder's handlers that don't set one.", unit: "duration" },
-  ),
-  stepsRestartTimeout: field(z.boolean().default(false), {
+  timeout: field(timeLimit(), {
+    description: "The timeout of the folder's handlers that don't set one.",
+    unit: "duration",
+  }),
+  idleTimeout: field(timeLimit(), {
     description:
-      "Each stored step restarts `handlers.timeout`, so that it ends only attempts that hang.",
+      "Ends an attempt that has stored no step, checkpoint, cursor or progress for this long, " +
+      "unless its handler or job sets a `timeout` or an `idleTimeout`.",
+    unit: "duration",
   }),
   dropLateResults: field(z.literal(true, LATE_RESULTS_RULE).optional(), {
     description: "Has no effect, because late results that may be incomplete are always dropped.",
   }),
-}).prefault({}).transform(({ timeout, ...rest }) => ({
+}).prefault({}).transform(({ timeout, idleTimeout, ...rest }) => ({
   ...rest,
   timeoutMs: timeout === NO_TIMEOUT ? null : timeout,
+  idleTimeoutMs: idleTimeout === NO_TIMEOUT ? null : idleTimeout,
 }));
 
 const executors = z.strictObject({

@@ -43,15 +43,10 @@ export function notesOf(config: Config): readonly string[] {
 }
 
 /** The fields that have no effect, because they need another one. */
-function* idleFields({ defaults, handlers }: Config): Iterable<string> {
+function* idleFields({ handlers }: Config): Iterable<string> {
   if (handlers.inline.length > 0 && handlers.permissionsCap === null) {
     yield "handlers.inline has no effect without handlers.permissionsCap, so any handler may run " +
       "inline; set a cap, or remove the list";
-  }
-  // With `defaults`, nobody may have written it.
-  if (handlers.stepsRestartTimeout && handlers.timeoutMs === null && defaults === null) {
-    yield "handlers.stepsRestartTimeout has no effect without handlers.timeout, because steps " +
-      "never restart the timeout of a handler or a job; set handlers.timeout";
   }
 }
 

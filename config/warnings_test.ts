@@ -8,15 +8,14 @@ function warningsOf(file: object): readonly string[] {
 }
 
 Deno.test("a field that has no effect without another one gets a warning", () => {
-  const handlers = { inline: ["hello"], stepsRestartTimeout: true };
+  const handlers = { inline: ["hello"] };
   const idle = { handlers };
   assert.deepEqual(
     warningsOf(idle).map((text) => text.split(" has no effect")[0]),
-    ["handlers.inline", "handlers.stepsRestartTimeout"],
+    ["handlers.inline"],
   );
-  const effective = { handlers: { ...handlers, permissionsCap: {}, timeout: "5m" } };
+  const effective = { handlers: { ...handlers, permissionsCap: {} } };
   assert.deepEqual(warningsOf(effective), []);
-  assert.deepEqual(warningsOf({ defaults: "0.10", handlers: { timeout: "none" } }), []);
 });
 
 Deno.test("observe can't be combined with read, and a group that loses it gets a warning", () => {

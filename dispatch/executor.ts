@@ -12,6 +12,7 @@
  *   executor.E4. Outcomes and reports are bounded: results ≤ `VALUE_BYTES_MAX`, error texts and log lines are cut.
  * @module
  */
+import { type TimeLimits } from "../actors/job/attempt/time_limits.ts";
 import type { DefaultOptions } from "../actors/job/default_options.ts";
 import type {
   AttemptOrder,
@@ -22,13 +23,10 @@ import type {
 import type { HandlerRetry, HandlerSchedule } from "../handler/define.ts";
 
 /** A loaded handler, as the node sees it. */
-export interface HandlerInfo {
+export interface HandlerInfo extends TimeLimits {
   readonly name: string;
   readonly kind: "builtin" | "module";
   readonly isolation: "inline" | "worker";
-  readonly timeoutMs: number | null;
-  /** That is the node's default timeout, which each result of a step begins anew. */
-  readonly stepsRestartTimeout?: true;
   /** From the signal to an attempt's end, whatever its code does, ms; absent: the default. */
   readonly graceMs?: number;
   /** The file it came from, relative to the handlers folder; null for built-in ones. */

@@ -38,11 +38,7 @@ import type {
   AttemptReports,
   OrderedStopReason,
 } from "../actors/job/attempt/attempt.ts";
-import {
-  type DefaultsInUse,
-  defaultsInUse,
-  withDefaultAdvice,
-} from "../actors/job/attempt/default_advice.ts";
+import { limitsOf } from "../actors/job/attempt/time_limits.ts";
 
 /** Attempts that an executor holds; the owner's slots are fewer. Beyond it an order ends as `interrupted`. */
 const ATTEMPTS_MAX = 8_192;
@@ -85,7 +81,6 @@ class NodeExecutor implements Executor {
   readonly #retries = new WeakMap<AttemptKey, HandlerRetry>();
   /** Of inline attempts of the handlers folder. */
   readonly #fetches = new WeakMap<AttemptKey, Fetches>();
-  readonly #defaultsInUse = new WeakMap<AttemptKey, DefaultsInUse>();
   #closed = false;
 
   constructor(
@@ -152,7 +147,7 @@ class NodeExecutor implements Executor {
 
   abort(token: string, reason: OrderedStopReason): void {
     const order = this.#withdraw(token);
-    if (order) return this.#endSoon(order, stoppedBefore(reason, null));
+    if (order) return this.#endSoon(order, stoppedBefore(reason));
     queueMicrotask(() => { // (executor.X2)
       if (!this.#inline.abort(token, reason)) this.#pool.abort(token, reason);
     });
@@ -262,10 +257,8 @@ class NodeExecutor implements Executor {
       : trusted.get(name);
     const handler = placement.get(name);
     const info = modules.get(name)?.info;
-    const { timeoutMs = null, graceMs, retry: declared = replaceable?.retry } = info ?? {};
+    const { graceMs, retry: declared = replaceable?.retry } = info ?? {};
     const retry = info ? rulesInForce(order, declared) : declared;
-    const used = defaultsInUse(order, info, this.#options.handlerDefaults);
-    if (used !== undefined) this.#defaultsInUse.set(order.key, used);
     if (inline || handler) {
       this.#submissions.begin(order, inline ? null : handler?.permissions ?? null);
       this.#env.began?.(order);
@@ -284,8 +277,7 @@ class NodeExecutor implements Executor {
         retry: inline.retry,
         around: own ? undefined : this.#watchingFetches(order.key),
         graceMs,
-        timeoutMs: order.timeoutMs ?? timeoutMs,
-        stepsRestartTimeout: order.timeoutMs === null && info?.stepsRestartTimeout,
+        limits: limitsOf(order, info),
       });
     } else if (handler) sandboxed.push({ order: ruled, handler });
     else this.#reports.ended(order.key, { kind: "unknown-handler" });
@@ -300,8 +292,7 @@ class NodeExecutor implements Executor {
   /** Wraps `reports`, and adds the handler's retry rules to failures: the job's owner may not have the handler. */
   #withRules(reports: AttemptReports): AttemptReports {
     return withEnds(reports, (key, ended) => {
-      const explained = this.#fetches.get(key)?.hasSilent ? withSilenceAdvice(ended) : ended;
-      const outcome = withDefaultAdvice(explained, this.#defaultsInUse.get(key));
+      const outcome = this.#fetches.get(key)?.hasSilent ? withSilenceAdvice(ended) : ended;
       const retry = this.#retries.get(key);
       const failed = outcome.kind === "error" || outcome.kind === "timeout";
       reports.ended(key, failed && retry !== undefined ? { ...outcome, retry } : outcome);

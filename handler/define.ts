@@ -90,6 +90,8 @@ export interface JobOptions {
   readonly priority?: number;
   /** Longest run of one attempt. A handler can say `"none"`, to decline the default of its worker or node. */
   readonly timeout?: DurationLike;
+  /** Ends an attempt that has stored no step, checkpoint, cursor or progress for this long. A handler can say `"none"`. */
+  readonly idleTimeout?: DurationLike;
   readonly retry?: HandlerRetry;
   /** It is cancelled if it has not begun this long after its due time. */
   readonly expires?: DurationLike;

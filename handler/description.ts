@@ -7,6 +7,7 @@
  * Not here: importing (sandbox/describe.ts), comparing files with one another (catalog.ts).
  * @module
  */
+import { type TimeLimits } from "../actors/job/attempt/time_limits.ts";
 import {
   DEFAULT_OPTIONS,
   type DefaultOptions,
@@ -25,7 +26,7 @@ import {
 } from "../runtime/duration.ts";
 import { isSchema, SCHEMA_MARK } from "./attempt/payload_schema.ts";
 import { withMarks } from "./attempt/retry_classes.ts";
-import { NO_TIMEOUT, STRICT_RULE } from "../runtime/defaults.ts";
+import { type HandlerDefaults, NO_TIMEOUT, STRICT_RULE } from "../runtime/defaults.ts";
 
 export { DEFAULT_OPTIONS, type DefaultOptions };
 
@@ -40,11 +41,8 @@ export interface RawDescription {
 }
 
 /** A handler that can be loaded. */
-export interface Description {
+export interface Description extends TimeLimits {
   readonly name: string;
-  readonly timeoutMs: number | null;
-  /** That is the default of its node or worker. */
-  readonly hasDefaultTimeout?: true;
   /** Null: the default. */
   readonly graceMs: number | null;
   readonly permissions: HandlerPermissions;
@@ -67,6 +65,7 @@ const FIELDS: readonly string[] = [
   "name",
   "run",
   "timeout",
+  "idleTimeout",
   "grace",
   "permissions",
   "isolation",
@@ -88,20 +87,20 @@ export type Described =
   | { readonly kind: "handler"; readonly description: Description }
   | { readonly kind: "problems"; readonly problems: readonly string[] };
 
-/** Checks `raw` completely. A handler that sets no `timeout` gets `defaultTimeoutMs`. */
-export function describe(raw: RawDescription, defaultTimeoutMs: number | null = null): Described {
+/** Checks `raw` completely. `defaults`: those of its worker or node. */
+export function describe(raw: RawDescription, defaults?: HandlerDefaults): Described {
   if (raw.exportType === "none") return rejected(["it has no default export"]);
   if (raw.exportType !== "object") {
     return rejected([`its default export is a ${raw.exportType}, not an object`]);
   }
-  const { name, timeout, grace, permissions, isolation, queue, schedule } = raw.fields;
+  const { name, timeout, idleTimeout, grace, permissions, isolation, queue, schedule } = raw.fields;
   const retry = withMarks(raw.fields.retry);
   const problems = [
     ...nameProblems(name),
     ...(raw.runType === "function" ? [] : ["`run` must be a function"]),
-    ...(timeout === undefined || isTimeout(timeout)
-      ? []
-      : ['`timeout` must be a duration above zero, such as "30s" or 30000']),
+    ...Object.entries({ timeout, idleTimeout })
+      .filter(([, value]) => value !== undefined && !isTimeout(value))
+      .map(([field]) => `\`${field}\` must be a duration above zero, such as "30s" or 30000`),
     ...(grace === undefined || parseDuration(grace) !== undefined
       ? []
       : ['`grace` must be a duration, such as "10s" or 10000']),
@@ -129,8 +128,7 @@ export function describe(raw: RawDescription, defaultTimeoutMs: number | null = 
     kind: "handler",
     description: {
       name: name as string,
-      timeoutMs: timeout === undefined ? defaultTimeoutMs : parseDuration(timeout) ?? null,
-      ...(timeout === undefined && defaultTimeoutMs !== null && { hasDefaultTimeout: true }),
+      ...handlerLimits(raw.fields, defaults),
       graceMs: parseDuration(grace) ?? null,
       permissions: (permissions ?? {}) as HandlerPermissions,
       isolation: isolation === "inline" ? "inline" : "worker",
@@ -140,12 +138,28 @@ export function describe(raw: RawDescription, defaultTimeoutMs: number | null = 
       ...(isRecord(schedule) && { schedule }),
       warnings: [
         ...unitWarnings("timeout", timeout, TIMEOUT_UNIT),
+        ...unitWarnings("idleTimeout", idleTimeout, TIMEOUT_UNIT),
         ...unitWarnings("expires", options?.expires, TIMEOUT_UNIT),
         ...slaWarnings(options?.sla),
         ...unitWarnings("grace", grace, TIMEOUT_UNIT),
         ...retryMaxWarnings("retry.max", (retry as HandlerRetry | undefined)?.max),
       ],
     },
+  };
+}
+
+/** (job.TL1) */
+function handlerLimits(
+  { timeout, idleTimeout }: RawDescription["fields"],
+  defaults: HandlerDefaults | undefined,
+): TimeLimits {
+  const timeoutMs = timeout === undefined ? defaults?.timeoutMs : parseDuration(timeout);
+  const hasOwn = (timeout ?? idleTimeout) !== undefined;
+  const idleTimeoutMs = hasOwn ? parseDuration(idleTimeout) : defaults?.idleTimeoutMs;
+  return {
+    timeoutMs: timeoutMs ?? null,
+    ...(timeoutMs && timeout === undefined ? { hasDefaultTimeout: true } : {}),
+    ...(idleTimeoutMs ? { idleTimeoutMs, ...(!hasOwn && { hasDefaultIdleTimeout: true }) } : {}),
   };
 }
 

@@ -155,7 +155,8 @@ Deno.test("an option of BullMQ, Celery, Inngest or Temporal is answered with our
     "option unique": "singleton idempotency deduplication workflowIdReusePolicy id_conflict_policy",
     "option debounce": "debounce",
     "option delay": "delay runAt",
-    "option lease": "lockDuration heartbeatTimeout",
+    "option lease": "lockDuration",
+    "idleTimeout?": "heartbeatTimeout",
     "remove it": "acks_late bind",
   };
   for (const [answer, options] of Object.entries(answers)) {

@@ -9,6 +9,7 @@
  * Not here: untrusted code (pool/).
  * @module
  */
+import { type TimeLimits, timesOutAtMs } from "../actors/job/attempt/time_limits.ts";
 import { AsyncResource } from "node:async_hooks";
 import type { SubmitCall } from "../actors/job/submitting/submit_call.ts";
 import { ChurnMap } from "../runtime/memory/churn_map.ts";
@@ -18,7 +19,8 @@ import { attemptOf, createContext } from "./attempt/context.ts";
 import { failureOf } from "./attempt/failure.ts";
 import { encodeResult } from "./attempt/json.ts";
 import { type BigIntChoice, parseValue } from "../runtime/json/values.ts";
-import type { ContextParts } from "./attempt/parts.ts";
+import type { ContextParts, ReportSink } from "./attempt/parts.ts";
+import { noticingProgress } from "./attempt/progress_sink.ts";
 import { isInAwaitedStep } from "./steps/scope.ts";
 import { asAttempt, ofAttempt } from "./attempt/running_attempt.ts";
 import type { CodeSpans } from "./attempt/spans.ts";
@@ -39,7 +41,6 @@ import {
   type AttemptOrder,
   type AttemptOutcome,
   type AttemptReports,
-  hasResult,
   idempotencyKeyOf,
   jobFactsOf,
   type OrderedStopReason,
@@ -64,9 +65,7 @@ export type InlineRun = (
 /** A trusted handler and its limits. */
 export interface InlineCode extends Pick<ContextParts, "sha256" | "retry" | "unwind"> {
   readonly run: InlineRun;
-  readonly timeoutMs: number | null;
-  /** Each result of a step begins that timeout anew. */
-  readonly stepsRestartTimeout?: boolean | undefined;
+  readonly limits: TimeLimits;
   /** Between its signal and its end; absent: {@link GRACE_MS}. */
   readonly graceMs?: number | undefined;
   readonly bigint?: BigIntChoice;
@@ -85,7 +84,9 @@ export interface Ending {
 /** An attempt under way. */
 interface InlineAttempt {
   readonly order: AttemptOrder;
-  readonly timeoutMs: number | null;
+  readonly limits: TimeLimits;
+  /** When it began, and when it last made progress (monotonic, ms). */
+  readonly times: { readonly startMs: number; progressMs: number };
   readonly graceMs: number;
   readonly ended: InlineCode["ended"];
   readonly ending: Ending;
@@ -135,10 +136,11 @@ export class InlineRunner {
 
   /** Calls `run` now. */
   start(order: AttemptOrder, code: InlineCode): void {
-    const { timeoutMs, graceMs = GRACE_MS, ended, around = callNow } = code;
+    const { limits, graceMs = GRACE_MS, ended, around = callNow } = code;
     const attempt: InlineAttempt = {
       order,
-      timeoutMs,
+      limits,
+      times: { startMs: this.#clock.monotonicMs(), progressMs: -Infinity },
       graceMs,
       ended,
       ending: {},
@@ -186,10 +188,21 @@ export class InlineRunner {
     return () => timer.cancel();
   };
 
+  /** Progress doesn't move the timer, which looks again when it fires. */
   #startTimeout(attempt: InlineAttempt): void {
-    if (attempt.timeoutMs === null || attempt.reason !== null) return;
-    attempt.timer?.cancel();
-    attempt.timer = this.#clock.after(attempt.timeoutMs, () => this.#stop(attempt, "timeout"));
+    const { limits, times } = attempt;
+    const atMs = timesOutAtMs(limits, times);
+    if (atMs === Infinity) return;
+    attempt.timer = this.#clock.after(
+      Math.max(0, Math.round(atMs - this.#clock.monotonicMs())),
+      () => {
+        if (timesOutAtMs(limits, times) > atMs) return this.#startTimeout(attempt);
+        this.#stop(
+          attempt,
+          atMs < times.startMs + (limits.timeoutMs ?? Infinity) ? "idle" : "timeout",
+        );
+      },
+    );
   }
 
   /** Never rejects. */
@@ -222,7 +235,7 @@ export class InlineRunner {
   /** The handler's `ctx`; after the attempt's end its calls have no effect. */
   #contextOf(
     attempt: InlineAttempt,
-    { bigint, unwind, retry, sha256, stepsRestartTimeout }: InlineCode,
+    { bigint, unwind, retry, sha256 }: InlineCode,
   ): HandlerContext {
     const { key, fence, scheduledForMs, checkpoint, steps, parents, trace } = attempt.order;
     const { jobId, attempt: number } = key;
@@ -235,8 +248,8 @@ export class InlineRunner {
       name: attempt.order.name,
       attempt: number,
       maxAttempts: attempt.order.maxAttempts,
-      timeoutMs: attempt.timeoutMs,
-      stepsRestartTimeout,
+      timeoutMs: attempt.limits.timeoutMs,
+      idleTimeoutMs: attempt.limits.idleTimeoutMs,
       graceMs: attempt.graceMs,
       fence,
       scheduledForMs,
@@ -255,6 +268,17 @@ export class InlineRunner {
       parents,
       idempotencyKey: idempotencyKeyOf(attempt.order),
     };
+    const sink: ReportSink = {
+      progress: (percent) => live() && reports.progress(key, percent),
+      news: (news) => live() && reports.news(key, news),
+      log: (line) => live() && this.#log(attempt, line),
+      step: (...step) => durable(() => reports.step(key, ...step)),
+      checkpoint: (...checkpoint) => durable(() => reports.checkpoint(key, ...checkpoint)),
+      submit: (call) => durable(() => reports.submit(key, call)),
+      postpone: (outcome) => attempt.postponed = outcome,
+      wait: (request) => durable(() => reports.wait(key, request)),
+      end: (outcome) => this.#end(attempt, endOf(attempt.postponed ?? outcome, attempt)),
+    };
     return createContext(facts, {
       signal: () => ofAttempt((attempt.controller ??= new AbortController()).signal),
       spans: trace && this.#spans,
@@ -266,21 +290,9 @@ export class InlineRunner {
       lateCalls: this.#lateCalls,
       now: () => this.#clock.wallMs(),
       after: this.#after,
-      sink: {
-        progress: (percent) => live() && reports.progress(key, percent),
-        news: (news) => live() && reports.news(key, news),
-        log: (line) => live() && this.#log(attempt, line),
-        step: (...step) =>
-          durable(() => {
-            if (stepsRestartTimeout && hasResult(step[3])) this.#startTimeout(attempt);
-            return reports.step(key, ...step);
-          }),
-        checkpoint: (...checkpoint) => durable(() => reports.checkpoint(key, ...checkpoint)),
-        submit: (call) => durable(() => reports.submit(key, call)),
-        postpone: (outcome) => attempt.postponed = outcome,
-        wait: (request) => durable(() => reports.wait(key, request)),
-        end: (outcome) => this.#end(attempt, endOf(attempt.postponed ?? outcome, attempt)),
-      },
+      sink: attempt.limits.idleTimeoutMs === undefined
+        ? sink
+        : noticingProgress(sink, () => attempt.times.progressMs = this.#clock.monotonicMs()),
     });
   }
 
@@ -300,7 +312,7 @@ export class InlineRunner {
     attempt.timer?.cancel();
     attempt.timer = this.#clock.after(
       attempt.graceMs,
-      () => this.#end(attempt, stopped(reason, attempt.timeoutMs)),
+      () => this.#end(attempt, stopped(reason, attempt.limits)),
     );
     attempt.controller ??= new AbortController();
     const { controller, context } = attempt;

@@ -61,7 +61,7 @@ function setup(run: InlineRun, { timeoutMs = null, graceMs, spans, trace }: Setu
   const submissions = new Submissions(undefined);
   const runner = new InlineRunner({ reports: submissions.wrap(reports), clock, spans });
   const order = orderOf({ payload: "[1]", timeoutMs, ...(trace !== undefined && { trace }) });
-  runner.start(order, { run, timeoutMs, graceMs });
+  runner.start(order, { run, limits: { timeoutMs }, graceMs });
   return { runner, ended, steps, pass, timers };
 }
 

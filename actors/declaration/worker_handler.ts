@@ -12,6 +12,7 @@ export interface WorkerHandler {
   readonly queue?: string;
   readonly retry?: HandlerRetry;
   readonly timeoutMs?: number;
+  readonly idleTimeoutMs?: number;
   readonly graceMs?: number;
   readonly options?: DefaultOptions;
   /** The schedule that it declares, or a list of them, as it was sent. */

@@ -6,8 +6,8 @@
  */
 
 /**
- * The job options that a handler may declare beside `queue`, `retry` and `timeout`, which have rules of their own. They
- * are filled in when a job is accepted.
+ * The job options that a handler may declare beside `queue`, `retry`, `timeout` and `idleTimeout`, which have rules of
+ * their own. They are filled in when a job is accepted.
  */
 export const DEFAULT_OPTIONS = [
   "priority",

@@ -110,6 +110,8 @@ export interface JobSpec {
   readonly exhausted?: Exhausted;
   /** Per attempt, ms; null: the handler's own, if any. */
   readonly timeoutMs: number | null;
+  /** The longest time in which an attempt stores no progress, ms; absent: its handler decides. */
+  readonly idleTimeoutMs?: number;
   readonly sla: SlaSpec;
   readonly delivery: "at-least-once" | "at-most-once";
   /** It has asked for at-least-once itself, so its handler's `delivery` doesn't apply. */

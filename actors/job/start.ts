@@ -168,6 +168,7 @@ export function orderOf(
     valueBytesMax: undefined,
   };
   if (job.setbacks !== undefined) order.setbacks = job.setbacks;
+  if (spec.idleTimeoutMs !== undefined) order.idleTimeoutMs = spec.idleTimeoutMs;
   if (hasHandlerRules(job)) order.hasHandlerRules = true;
   const parent = traceparentOf(spec);
   if (parent !== undefined) order.trace = { parent, queue: spec.queue };

@@ -40,6 +40,7 @@ const OTHER_NAMES: readonly (readonly [theirs: RegExp, ...ours: string[]])[] = [
   [/^(job|task)id$/, "id"],
   [/^(queue|queuename|taskqueue|routingkey|exchange)$/, "queue", "job.queue"],
   [/^((soft)?timelimit|starttoclosetimeout)$/, "timeout"],
+  [/^(heartbeat|inactivity|progress)timeout$/, "idleTimeout"],
   [/^(scheduletoclose|(workflow)?(execution|run))timeout$/, "sla.cancelAfter"],
   [/^scheduletostarttimeout$/, "expires"],
   [/^ttl$/, "expires", "window"],
@@ -143,7 +144,7 @@ const NOT_OF_HANDLERS: readonly Advice[] = [
   [/^(middleware|interceptors)$/, "give the worker the option middleware"],
   [/^connection$/, "give the worker the option url"],
   [
-    /^(lockduration|stalledinterval|heartbeattimeout)$/,
+    /^(lockduration|stalledinterval)$/,
     "workers send heartbeats by themselves, and their option lease says how long these may be missing",
   ],
   [

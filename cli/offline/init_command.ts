@@ -15,7 +15,7 @@ import { FOR_NODE, FOR_TYPESCRIPT_WORKER, FOR_WORKER, type Template } from "./in
 
 /** A project with one of these may have jobs or handlers that a timeout would end (cli.IN1). */
 const SIGNS_OF_USE = ["cluster.json", "handlers", ".orrery", "data/orrery.db"];
-const SETTINGS = { handlers: { timeout: "10m", stepsRestartTimeout: true } };
+const SETTINGS = { handlers: { idleTimeout: "10m" } };
 const RULES_FILE = "AGENTS.md";
 const INSTALL_NOTE =
   'They need Orrery in this project, installed from git or a tarball: "orrery" on npm is another project.';

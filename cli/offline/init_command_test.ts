@@ -10,7 +10,7 @@ async function init(dir: string, ...flags: string[]): Promise<string> {
   return printed.join("\n");
 }
 
-const SETTINGS = { handlers: { timeout: "10m", stepsRestartTimeout: true } };
+const SETTINGS = { handlers: { idleTimeout: "10m" } };
 
 Deno.test("init writes a handler, its test and scripts, and changes nothing that is there (cli.IN1)", async () => {
   const dir = await Deno.makeTempDir();
@@ -41,7 +41,7 @@ Deno.test("init sets a timeout only for a new project, and can write a worker (c
     assert.deepEqual(JSON.parse(await read("new/cluster.json")), SETTINGS);
     assert.match(
       await read("new/worker.mjs"),
-      /jobs.hello.mjs[^]*timeout: "10m",\s+stepsRestartTimeout: true/,
+      /jobs.hello.mjs[^]*idleTimeout: "10m"/,
     );
     assert.match(await read("new/test/hello.test.mjs"), /jobs.hello.mjs/);
     await assert.rejects(Deno.stat(`${dir}/new/handlers`), Deno.errors.NotFound);

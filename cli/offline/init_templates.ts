@@ -38,9 +38,8 @@ const worker = createWorker({
   url: process.env.ORRERY_URL ?? "http://127.0.0.1:8080",
   key: process.env.ORRERY_KEY,
   handlers: [hello],
-  // An attempt fails if it stores no step for this long.
-  timeout: "10m",
-  stepsRestartTimeout: true,
+  // An attempt fails if it stores no step, checkpoint or progress for this long.
+  idleTimeout: "10m",
 });
 await worker.start();
 for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => worker.stop());

@@ -18,6 +18,7 @@ const REQUEST_FIELDS = {
   priority: "copied",
   retry: "copied",
   timeout: "copied",
+  idleTimeout: "copied",
   tags: "copied",
   concurrencyKey: "copied",
   delivery: "copied",

@@ -18,6 +18,7 @@ const PLACED = [
   ...["id", "name", "state", "payload", "result", "checkpoint", "error", "progress", "waiting"],
   ...["createdAt", "runAt", "expiresAt", "startedAt", "finishedAt", "attempt", "maxAttempts"],
   ...["attempts", "sla", "retry", "timeout", "retention", "queue", "tags", "version", "traceId"],
+  "idleTimeout",
   ...["scheduleId", "flowId", "submittedBy", "submitted", "warnings", "failure", "concurrencyKey"],
   ...["waitingFor", "undos", "run", "heldSince", "worker", "retryingGroup", "status", "handled"],
   ...[
@@ -82,6 +83,7 @@ export function details(job, start) {
     ["Worker", job.worker && workerLink(job.worker)],
     ["Retries", knowsRetryRules(job) ? `${backoff}, ${span(base)} to ${span(max)}` : null],
     ["Time-out", job.timeout && span(job.timeout)],
+    ["Idle time-out", job.idleTimeout && span(job.idleTimeout)],
     ["Schedule", by("/schedules", job.scheduleId)],
     ["Flow", by("/flows", job.flowId)],
     ["Submitted by", by("/jobs", job.submittedBy)],

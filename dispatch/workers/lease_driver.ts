@@ -31,7 +31,6 @@ import {
   type AttemptOrder,
   type AttemptOutcome,
   type AttemptReports,
-  hasResult,
   type OrderedStopReason,
 } from "../../actors/job/attempt/attempt.ts";
 import type { JobReply } from "../../actors/job/messages.ts";
@@ -53,8 +52,14 @@ import {
 } from "./protocol.ts";
 import type { WorkerRegistry } from "./registry_driver.ts";
 import type { Trial } from "./trials_driver.ts";
-import { defaultsInUse, withDefaultAdvice } from "../../actors/job/attempt/default_advice.ts";
-import { handlerDefaultsOf, restartsTimeouts } from "./worker_defaults.ts";
+import {
+  exceededAfter,
+  limitsOf,
+  type TimeLimits,
+  timeoutError,
+  timesOutAtMs,
+} from "../../actors/job/attempt/time_limits.ts";
+import { defaultIdleTimeoutOf, restartsTimeouts } from "./worker_defaults.ts";
 
 /** The size that is assumed for another node's answer, without the attempt's own history. */
 const UNKNOWN_ANSWER_CHARS = ANSWER_CHARS_MAX + 2 * VALUE_BYTES_MAX;
@@ -70,6 +75,13 @@ const NOT_CANCELLED: Verdict = {
 
 function neverBegan(message: string): Extract<AttemptOutcome, { kind: "interrupted" }> {
   return { kind: "interrupted", error: { name: "AttemptInterrupted", message }, begun: false };
+}
+
+/** Tells whether the report begins its attempt's `idleTimeout` anew. */
+function isProgress(report: Report): boolean {
+  return report.kind === "wait"
+    ? report.request.kind === "cursor"
+    : report.kind === "step" || report.kind === "checkpoint" || report.kind === "progress";
 }
 
 export const NOT_RECEIVED = neverBegan(
@@ -173,8 +185,8 @@ export class Lease implements Execution {
   #awaitedUntilMs = -Infinity;
   /** When its answer was last known to be on its way (wall clock, ms). Absent: the answer is small. */
   #transfer: { seenAtMs: number } | undefined;
-  /** The latest that it may have reported the result of a step (wall clock, ms). */
-  #lastResultAtMs = 0;
+  /** The latest that it may have reported a step, a checkpoint, a cursor or its progress (wall clock, ms). */
+  #progressAtMs = 0;
   /** Heartbeats that were missed in a row, at the last look. */
   #missed = 0;
   /** Absent: not yet, or by another node. */
@@ -231,7 +243,7 @@ export class Lease implements Execution {
     };
     this.order = hooks?.began(kept) ?? kept;
     if (isTakeover) {
-      this.#lastResultAtMs = nowMs;
+      this.#progressAtMs = nowMs;
       return this.#tellReady();
     }
     this.startedAtMs = nowMs;
@@ -336,6 +348,7 @@ export class Lease implements Execution {
   report(report: Report, key: WorkerKey, answer: OnVerdict): void {
     const { reports } = this.#host;
     const attempt = this.order.key;
+    if (isProgress(report)) this.#noteProgress();
     switch (report.kind) {
       case "end":
         return this.#endAsReported(report, key, answer);
@@ -366,7 +379,6 @@ export class Lease implements Execution {
       }
       case "step": {
         const [name, result, turn, effects] = report.step;
-        if (hasResult(effects)) this.#noteResult();
         const write = () => reports.step(attempt, name, result, turn, effects, report.times);
         return void this.#write(tryKeyOf(report.step), write).then(answer);
       }
@@ -385,9 +397,8 @@ export class Lease implements Execution {
     }
   }
 
-  end(ended: AttemptOutcome): void {
+  end(outcome: AttemptOutcome): void {
     if (this.state === "ending") return;
-    const outcome = ended.kind === "ok" ? ended : this.#withAdvice(ended);
     const mayHaveBegun = outcome.kind !== "interrupted" || outcome.begun !== false;
     this.#close({ mayRun: !this.hasReportedEnd && mayHaveBegun });
     const hasFailed = outcome.kind === "error" || outcome.kind === "timeout";
@@ -429,25 +440,40 @@ export class Lease implements Execution {
     return 1.5 * heartbeatMsOf(this.terms.worker.leaseMs);
   }
 
-  get #timeoutMs(): number | undefined {
-    return this.order.timeoutMs ?? this.#handler?.timeoutMs;
+  /** The limits that it certainly has. The worker ends it at those by itself, unless it is blocked or of 0.10.0. */
+  get #limits(): TimeLimits {
+    const { timeoutMs = null, idleTimeoutMs } = this.#handler ?? {};
+    const limits = limitsOf(this.order, { timeoutMs, idleTimeoutMs });
+    if (limits.timeoutMs !== null || limits.idleTimeoutMs !== undefined) return limits;
+    const idle = this.#defaultIdleTimeout;
+    return idle?.isForAll ? { ...limits, idleTimeoutMs: idle.ms } : limits;
   }
 
-  /** Only the worker knows which handlers have its default timeout, and it ends the others in time by itself. */
+  get #defaultIdleTimeout(): ReturnType<typeof defaultIdleTimeoutOf> {
+    const worker = this.#host.registry.get(this.terms.worker.id)?.worker;
+    return worker && this.#handler && defaultIdleTimeoutOf(worker);
+  }
+
+  /** Only a worker of 0.10.0 knows which handlers have its default timeout, and it ends the others in time by itself. */
   get #mayRestartTimeout(): boolean {
     const worker = this.#host.registry.get(this.terms.worker.id)?.worker;
     return this.order.timeoutMs === null && worker !== undefined && restartsTimeouts(worker);
   }
 
-  #noteResult(): void {
-    this.#lastResultAtMs = this.#host.clock.wallMs();
-    if (this.stop?.reason === "timeout" && this.#mayRestartTimeout) this.stop = undefined;
+  #noteProgress(): void {
+    this.#progressAtMs = this.#host.clock.wallMs();
+    if (this.stop?.reason === "timeout" && !this.#hasTimedOut()) this.stop = undefined;
   }
 
   #hasTimedOut(): boolean {
-    const latestStartMs = this.#host.clock.wallMs() - (this.#timeoutMs ?? Infinity);
-    if ((this.#transfer?.seenAtMs || this.startedAtMs) > latestStartMs) return false;
-    return this.#lastResultAtMs <= latestStartMs || !this.#mayRestartTimeout;
+    const progressMs = this.#progressAtMs;
+    const startMs = Math.max(this.#timedFromMs, this.#mayRestartTimeout ? progressMs : 0);
+    return this.#host.clock.wallMs() >= timesOutAtMs(this.#limits, { startMs, progressMs });
+  }
+
+  /** (worker.L7) */
+  get #timedFromMs(): number {
+    return this.#transfer?.seenAtMs || this.startedAtMs;
   }
 
   #tellReady(attempt?: HandedAttempt): void {
@@ -607,15 +633,19 @@ export class Lease implements Execution {
     this.end(stop.reason === "timeout" ? this.#timedOut() : { kind: "cancelled" });
   }
 
-  #withAdvice(outcome: AttemptOutcome): AttemptOutcome {
-    const worker = this.#host.registry.get(this.terms.worker.id)?.worker;
-    const defaults = worker && handlerDefaultsOf(worker);
-    return withDefaultAdvice(outcome, defaultsInUse(this.order, this.#handler, defaults));
-  }
-
   #timedOut(): AttemptOutcome {
-    const timeoutMs = this.#timeoutMs;
-    const bound = timeoutMs === undefined ? "" : ` of ${timeoutMs} ms`;
+    const known = this.#limits;
+    const ofWorker = this.order.idleTimeoutMs ?? this.#handler?.idleTimeoutMs
+      ? undefined
+      : this.#defaultIdleTimeout;
+    const limits: TimeLimits = ofWorker
+      ? { ...known, idleTimeoutMs: ofWorker.ms, hasDefaultIdleTimeout: true }
+      : known;
+    if (exceededAfter(limits, this.#host.clock.wallMs() - this.startedAtMs) === "idle") {
+      return { kind: "timeout", error: timeoutError(limits, "idle") };
+    }
+    const { timeoutMs } = limits;
+    const bound = timeoutMs === null ? "" : ` of ${timeoutMs} ms`;
     const message = `the attempt ran longer than its time-out${bound}`;
     return { kind: "timeout", error: { name: "TimeoutError", message } };
   }

@@ -69,7 +69,9 @@ export interface HandedAttempt {
   readonly fence: number;
   readonly scheduledForMs: number;
   readonly timeoutMs: number | undefined;
-  /** That timeout isn't the job's own, and this node lets each result of a step begin it anew. */
+  /** Only the job's own: the worker knows the others. */
+  readonly idleTimeoutMs?: number | undefined;
+  /** For a worker of 0.10.0: `timeoutMs` isn't the job's own, and this node lets each result of a step begin it anew. */
   readonly mayRestartTimeout?: true | undefined;
   /** The time that its job's `sla.cancelAfter` leaves it. A span, because the worker's clock may differ. */
   readonly cancelInMs?: number | undefined;
@@ -123,6 +125,7 @@ export function handedAttemptOf(order: AttemptOrder, { token, queue, handler, ha
     fence: order.fence,
     scheduledForMs: order.scheduledForMs,
     timeoutMs: order.timeoutMs ?? handler?.timeoutMs,
+    idleTimeoutMs: order.idleTimeoutMs,
     checkpoint: order.checkpoint === "null" ? undefined : order.checkpoint,
     checkpointFinal: order.checkpointFinal,
     checkpointNote: order.checkpointNote,

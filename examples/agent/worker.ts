@@ -9,8 +9,7 @@ import { embedGroup, indexPassages } from "./search.ts";
 
 const worker = createWorker({
   url: process.env["ORRERY_URL"] ?? "http://127.0.0.1:8080",
-  timeout: "10m",
-  stepsRestartTimeout: true,
+  idleTimeout: "10m",
   handlers: [chat, indexPassages, embedGroup],
 });
 await worker.start();

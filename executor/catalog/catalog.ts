@@ -12,6 +12,7 @@
  * Not here: finding and reading files (discovery.ts, loader.ts), running (executor.ts).
  * @module
  */
+import { limitsOf, NO_LIMITS } from "../../actors/job/attempt/time_limits.ts";
 import type { HandlerInfo, HandlerProblem } from "../../dispatch/executor.ts";
 import type { ExportedHandler } from "./file_exports.ts";
 import type { HandlerCode } from "./handler_code.ts";
@@ -203,7 +204,7 @@ function validateOne(
   source: { readonly file: string; readonly url: string; readonly code: HandlerCode },
   rules: CatalogRules,
 ): ModuleHandler | string {
-  const described = describe(raw, rules.defaults?.timeoutMs);
+  const described = describe(raw, rules.defaults);
   if (described.kind === "problems") return described.problems.join("; ");
   const { name, isolation } = described.description;
   if (rules.builtinNames.has(name)) return `the name \`${name}\` is built in`; // (executor.K2)
@@ -230,9 +231,7 @@ function handlerOf(
       name: description.name,
       kind: "module",
       isolation: description.isolation,
-      timeoutMs: description.timeoutMs,
-      ...(rules.defaults?.stepsRestartTimeout && description.hasDefaultTimeout &&
-        { stepsRestartTimeout: true }),
+      ...limitsOf(NO_LIMITS, description),
       file,
       ...(graceMs === null ? {} : { graceMs }),
       ...(retry === null ? {} : { retry }),

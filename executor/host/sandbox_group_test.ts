@@ -16,6 +16,7 @@ function attempt(exclusive = false): HostedAttempt {
     offeredAtMs: 0,
     beginByMs: Infinity,
     startedAtMs: null,
+    progressAtMs: 0,
     stopping: null,
     suspected: null,
   };

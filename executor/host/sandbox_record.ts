@@ -35,8 +35,10 @@ export interface HostedAttempt {
   offeredAtMs: number;
   /** If it has not begun by then, it is sent back. */
   readonly beginByMs: number;
-  /** When it was seen to have started, or a step has restarted its timeout; null before. */
+  /** When it was seen to have started; null before. */
   startedAtMs: number | null;
+  /** When it last began its `idleTimeout` anew. */
+  progressAtMs: number;
   stopping: { readonly reason: StopReason; readonly sinceMs: number } | null;
   /** Set when its sandbox says that a `fetch` has waited long. */
   hasSilentFetch?: true;

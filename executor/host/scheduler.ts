@@ -26,7 +26,7 @@ import type {
   SandboxEvent,
   WireOrder,
 } from "../pool/protocol.ts";
-import { type AttemptOutcome, hasResult } from "../../actors/job/attempt/attempt.ts";
+import type { AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
 import { SandboxGroup } from "./sandbox_group.ts";
 import type { HostLimits, SchedulerEffect, SchedulerEvent } from "./events.ts";
 import { type HostedAttempt, SandboxRecord, unpackMsOf } from "./sandbox_record.ts";
@@ -168,7 +168,7 @@ export class HostScheduler {
     const place = attempt.place;
     if (place === null || place.sandbox.table.revoke(place.slot, place.sequence)) {
       this.#dequeue(attempt);
-      this.end(attempt, stoppedBefore(reason, attempt.order.timeoutMs));
+      this.end(attempt, stoppedBefore(reason, attempt.order));
       return;
     }
     if (attempt.stopping) return;
@@ -194,7 +194,7 @@ export class HostScheduler {
     if (!this.#attempts.delete(order.ticket)) return;
     sandbox.abandon(attempt);
     this.#post(sandbox, { kind: "abandon", slot, sequence });
-    const outcome = explained(attempt, stopped(stopping.reason, order.timeoutMs));
+    const outcome = explained(attempt, stopped(stopping.reason, order));
     this.emit({ kind: "tell", event: { kind: "abandoned", ticket: order.ticket, outcome } });
   }
 
@@ -224,9 +224,10 @@ export class HostScheduler {
     this.terminate(sandbox);
     for (const attempt of attempts) {
       // An attempt that was cancelled or drained meanwhile ends so, whatever the reason for the sandbox's end.
-      const { stopping, order: { timeoutMs } } = attempt;
-      const own = stopping !== null && (attempt === to || stopping.reason !== "timeout");
-      this.end(attempt, own ? stopped(stopping.reason, timeoutMs) : interrupted(why));
+      const { stopping, order } = attempt;
+      const outcome = stopping && stopped(stopping.reason, order);
+      const own = outcome !== null && (attempt === to || outcome.kind !== "timeout");
+      this.end(attempt, own ? outcome : interrupted(why));
     }
     this.refill(sandbox);
   }
@@ -331,6 +332,7 @@ export class HostScheduler {
       offeredAtMs: this.#nowMs,
       beginByMs: this.#nowMs + waitMs,
       startedAtMs: null,
+      progressAtMs: -Infinity,
       stopping: null,
       suspected: null,
     };
@@ -425,13 +427,11 @@ export class HostScheduler {
     }
     const attempt = sandbox?.attempts.get(slot);
     if (!attempt || attempt.place?.sequence !== sequence) return;
-    if (report.kind === "step" && attempt.order.stepsRestartTimeout && hasResult(report.effects)) {
-      attempt.startedAtMs = this.#nowMs;
-    }
+    if (isProgress(report)) attempt.progressAtMs = this.#nowMs;
     if (report.kind === "silent-fetch") return void (attempt.hasSilentFetch = true);
     if (report.kind !== "ended") return this.#report(attempt, report);
-    const { stopping, order: { timeoutMs } } = attempt;
-    this.end(attempt, endOf(report.outcome, { reason: stopping?.reason, timeoutMs }));
+    const { stopping, order } = attempt;
+    this.end(attempt, endOf(report.outcome, { reason: stopping?.reason, limits: order }));
   }
 
   /** Removes an attempt from the queues. Cost: O(waiting). */
@@ -470,6 +470,13 @@ export class HostScheduler {
     const { ticket } = attempt.order;
     this.emit({ kind: "tell", event: { kind: "said", ticket, report } });
   }
+}
+
+/** Tells whether the report begins its attempt's `idleTimeout` anew. */
+function isProgress(report: SandboxEvent[2]): boolean {
+  return report.kind === "wait"
+    ? report.asked.kind === "cursor"
+    : report.kind === "step" || report.kind === "checkpoint" || report.kind === "progress";
 }
 
 function explained({ hasSilentFetch }: HostedAttempt, outcome: AttemptOutcome): AttemptOutcome {

@@ -37,20 +37,27 @@ Deno.test("HostScheduler signals an overdue attempt, and its sandbox goes on tak
   assert.equal(world.sandboxes.size, 2, "nobody had to be replaced");
 });
 
-Deno.test("HostScheduler restarts a timeout with the result of a step, if the order says so", () => {
-  for (const restarts of [true, false]) {
-    const world = hostWorld();
-    world.order(1, { timeoutMs: 100, ...(restarts && { stepsRestartTimeout: true }) });
-    world.claim(1);
-    const { sandbox, slot, sequence } = world.place(1);
-    const isAbortedAfter = (ms: number) => {
-      world.pass(ms, { turning: [sandbox] });
-      return world.posted.some(({ kind }) => kind === "abort");
-    };
-    assert.equal(isAbortedAfter(70), false);
-    const report = { kind: "step", request: 1, name: "one", result: "1" } as const;
-    world.step({ kind: "sandbox-said", sandbox: sandbox.id, events: [[slot, sequence, report]] });
-    assert.deepEqual([isAbortedAfter(70), isAbortedAfter(70)], [!restarts, true]);
+Deno.test("HostScheduler restarts an idle timeout with progress, but not the whole timeout", () => {
+  const reports = [
+    { kind: "step", request: 1, name: "one", result: "1" },
+    { kind: "checkpoint", request: 1, value: "1" },
+    { kind: "wait", request: 1, asked: { kind: "cursor", name: "one", turn: 1, value: "1" } },
+    { kind: "progress", percent: 1 },
+  ] as const;
+  for (const isIdle of [true, false]) {
+    for (const report of reports) {
+      const world = hostWorld();
+      world.order(1, isIdle ? { idleTimeoutMs: 100 } : { timeoutMs: 100 });
+      world.claim(1);
+      const { sandbox, slot, sequence } = world.place(1);
+      const isAbortedAfter = (ms: number) => {
+        world.pass(ms, { turning: [sandbox] });
+        return world.posted.some(({ kind }) => kind === "abort");
+      };
+      assert.equal(isAbortedAfter(70), false);
+      world.step({ kind: "sandbox-said", sandbox: sandbox.id, events: [[slot, sequence, report]] });
+      assert.deepEqual([isAbortedAfter(70), isAbortedAfter(70)], [!isIdle, true]);
+    }
   }
 });
 

@@ -18,6 +18,7 @@
  * Not here: the consequences of a suspicion (pool/isolation_policy.ts).
  * @module
  */
+import { exceededAfter, timesOutAtMs } from "../../actors/job/attempt/time_limits.ts";
 import type { StopReason } from "../../handler/attempt/outcomes.ts";
 import { BEAT_EVERY_MS, SLOTS_PER_SANDBOX } from "../pool/claims.ts";
 import type { Suspicion } from "../pool/protocol.ts";
@@ -202,8 +203,9 @@ export class Watchdog {
       if (this.#nowMs >= attempt.beginByMs) this.#host.sendBack(attempt);
       return;
     }
-    const isOverdue = order.timeoutMs !== null && this.#nowMs - startedAtMs >= order.timeoutMs;
-    if (attempt.stopping === null && isOverdue) this.#host.stop(attempt, "timeout");
+    if (attempt.stopping === null && !mayRunUntil(attempt, this.#nowMs)) {
+      this.#host.stop(attempt, exceededAfter(order, this.#nowMs - startedAtMs));
+    }
     if (attempt.stopping === null) return;
     const { sandbox } = place;
     // A shorter grace period would end before it is known whether the event loop turns.
@@ -289,9 +291,12 @@ function isTurning(sandbox: SandboxRecord, nowMs: number): boolean {
     sandbox.silentMs(nowMs) <= BEAT_EVERY_MS;
 }
 
-function mayRunUntil({ order, startedAtMs, stopping }: HostedAttempt, untilMs: number): boolean {
+function mayRunUntil(
+  { order, startedAtMs, progressAtMs, stopping }: HostedAttempt,
+  untilMs: number,
+): boolean {
   return startedAtMs !== null && stopping === null &&
-    untilMs - startedAtMs < (order.timeoutMs ?? Infinity);
+    untilMs < timesOutAtMs(order, { startMs: startedAtMs, progressMs: progressAtMs });
 }
 
 /**

@@ -2,6 +2,7 @@
  * Events: the input and the effects of the pool scheduler, and the format of orders for hosts.
  * @module
  */
+import { limitsOf } from "../../actors/job/attempt/time_limits.ts";
 import { GRACE_MS } from "../../handler/attempt/outcomes.ts";
 import { SMALL_BYTES } from "../../runtime/memory/budget.ts";
 import type { PlacedHandler } from "../catalog/profiles.ts";
@@ -115,9 +116,7 @@ export function wireOrderOf(
     name: handler.info.name,
     profile: profile.id,
     payload: order.payload,
-    timeoutMs: order.timeoutMs ?? handler.info.timeoutMs,
-    ...(order.timeoutMs === null && handler.info.stepsRestartTimeout &&
-      { stepsRestartTimeout: true }),
+    ...limitsOf(order, handler.info),
     graceMs: handler.info.graceMs ?? GRACE_MS,
     scheduledForMs: order.scheduledForMs,
     fence: order.fence,

@@ -245,7 +245,7 @@ export class PoolScheduler {
     if (!attempt) return;
     const { host, wire } = attempt;
     if (host) return this.#send(host, { kind: "abort", ticket: wire.ticket, reason });
-    this.#end(attempt, stoppedBefore(reason, null));
+    this.#end(attempt, stoppedBefore(reason));
     this.#stopOld();
   }
 

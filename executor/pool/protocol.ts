@@ -8,6 +8,7 @@
  * Not here: framing (frames.ts), delivery (channel.ts, host/sandbox_link.ts).
  * @module
  */
+import { type TimeLimits } from "../../actors/job/attempt/time_limits.ts";
 import type { ErrorReport } from "../../actors/job/attempt/error.ts";
 import { WAITING } from "../../actors/job/attempt/suspension.ts";
 import type { StopReason } from "../../handler/attempt/outcomes.ts";
@@ -54,7 +55,7 @@ import { isValueText, SMALL_VALUE_BYTES_MAX } from "../../actors/job/value_limit
 export const EXIT_MEMORY = 86;
 
 /** An attempt in the form for hosts. */
-export interface WireOrder {
+export interface WireOrder extends TimeLimits {
   readonly ticket: number;
   readonly jobId: string;
   readonly attempt: number;
@@ -64,8 +65,6 @@ export interface WireOrder {
   /** The profile whose sandboxes may run it. */
   readonly profile: string;
   readonly payload: string;
-  readonly timeoutMs: number | null;
-  readonly stepsRestartTimeout?: true;
   /** From its signal until its end, whatever it does. */
   readonly graceMs: number;
   readonly scheduledForMs: number;

@@ -91,6 +91,11 @@ export const jobOptionsShape = {
     maxMs: TIMEOUT_MS_MAX,
     about: "Timeout per attempt",
   }).optional(),
+  idleTimeout: duration({
+    minMs: 1,
+    maxMs: TIMEOUT_MS_MAX,
+    about: "End an attempt that has stored no step, checkpoint, cursor or progress for this long",
+  }).optional(),
   expires: expires.optional(),
   sla: z.strictObject({
     startWithin: duration({ about: "Alert if the job has not started this long after it is due" })

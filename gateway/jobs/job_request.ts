@@ -384,6 +384,9 @@ export function jobTemplate(own: JobTemplateRequest, defaults: JobDefaults): Tem
   if (exhausted !== undefined && defaults.allows?.("exhausted") === false) {
     return refused("retry.exhausted", NEEDS_UPGRADE, "invalid");
   }
+  if (own.idleTimeout !== undefined && defaults.allows?.("idleTimeout") === false) {
+    return refused("idleTimeout", NEEDS_UPGRADE, "invalid");
+  }
   const hasOwnDelivery = own.delivery === "at-least-once" &&
     (!defaults.mayBeShown || asksForRetries(retry) && !isCopy(own) ||
       declared?.delivery === "at-most-once");
@@ -395,6 +398,7 @@ export function jobTemplate(own: JobTemplateRequest, defaults: JobDefaults): Tem
     retry,
     ...(exhausted !== undefined && { exhausted }),
     timeoutMs: request.timeout ?? null,
+    ...(request.idleTimeout !== undefined && { idleTimeoutMs: request.idleTimeout }),
     sla: {
       startWithinMs: request.sla?.startWithin ?? null,
       finishWithinMs: request.sla?.finishWithin ?? null,

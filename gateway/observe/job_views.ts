@@ -32,7 +32,7 @@ const SLA_TERMS = plain("startWithin finishWithin succeedWithin cancelAfter");
 export const JOB_TERMS: Fields = {
   [MARKED]: true,
   payload: VALUE,
-  ...plain("name queue priority concurrencyKey delivery timeout expires"),
+  ...plain("name queue priority concurrencyKey delivery timeout idleTimeout expires"),
   tags: new RegExp(`^(?!${HASHED_TAG.source})`),
   ...plain("maxPostponements collect"),
   retry: RETRY,

@@ -20,7 +20,7 @@ const QUEUE: Fields = {
 const WORKER: Fields = {
   ...plain("id name host pid sdk state paused key queues fallback concurrency leaseMs"),
   ...plain("connectedAt lastSeenAt running probation"),
-  handlers: plain("name queue timeoutMs graceMs"),
+  handlers: plain("name queue timeoutMs idleTimeoutMs graceMs"),
   jobs: plain("id name queue attempt startedAt"),
   recent: plain("attempts failed failing lastFailedJobId"),
 };
@@ -88,7 +88,7 @@ export const OPERATION_VIEWS: RouteViews = {
   listHandlers: {
     answer: {
       ...plain("node loading"),
-      handlers: plain("name kind isolation timeout file queue"),
+      handlers: plain("name kind isolation timeout idleTimeout file queue"),
       problems: { ...plain("file handler names"), problem: MESSAGE },
       replayWarnings: { ...plain("handler queue jobId lastSeenAt"), text: MESSAGE },
     },

@@ -178,12 +178,13 @@ function readiness(node: NodeService, options: Options): Reply<200, Readiness> |
 
 function handlers({ node }: NodeService, status: HandlersStatus) {
   const list = status.handlers.map((
-    { name, kind, isolation, timeoutMs, file, queue, warnings },
+    { name, kind, isolation, timeoutMs, idleTimeoutMs, file, queue, warnings },
   ) => ({
     name,
     kind,
     isolation,
     timeout: timeoutMs,
+    ...(idleTimeoutMs !== undefined && { idleTimeout: idleTimeoutMs }),
     file,
     ...(queue !== undefined && { queue }),
     ...(warnings !== undefined && { warnings }),

@@ -112,6 +112,7 @@ export const handlersResponseSchema = z.strictObject({
     name: z.string(),
     kind: z.enum(["builtin", "module"]),
     isolation: z.enum(["inline", "worker"]),
+    idleTimeout: z.int().optional(),
     timeout: ms.nullable(),
     file: z.string().nullable(),
     queue: z.string().optional().describe("The queue that it declares for its jobs"),

@@ -512,11 +512,12 @@ function workerOf(
   { sent, principal }: { readonly sent: SentWorker; readonly principal: Principal },
 ): WorkerInfo {
   const handlers = declared.handlers.map((
-    { name, queue, retry, timeout, grace, schedule },
+    { name, queue, retry, timeout, idleTimeout, grace, schedule },
     at,
   ) => ({
     name,
     ...given({ queue, retry: retry && given(retry), timeoutMs: timeout, graceMs: grace }),
+    ...given({ idleTimeoutMs: idleTimeout }),
     ...given({ options: sharedFormOf(defaultOptionsIn(sent.handlers[at]!), retry) }),
     ...scheduleFields(schedule),
   } satisfies WorkerHandler));

@@ -66,6 +66,7 @@ export const workAnswerSchema = z.object({
     fence: z.int(),
     scheduledForMs: z.number(),
     timeoutMs: z.int().optional(),
+    idleTimeoutMs: z.int().optional(),
     cancelInMs: z.int().optional(),
     mayRestartTimeout: z.literal(true).optional(),
     checkpoint: jsonText.optional(),
@@ -182,6 +183,7 @@ const workerSchema = z.object({
     queue: z.string().optional(),
     retry: z.unknown().optional().meta({ description: "As in a job, with durations in ms." }),
     timeoutMs: z.int().optional(),
+    idleTimeoutMs: z.int().optional(),
     graceMs: z.int().optional(),
     options: z.record(z.string(), z.unknown()).optional()
       .meta({ description: "The other options that it declares for its jobs." }),

@@ -7,6 +7,7 @@
  * Not here: the functions of `ctx` (context.ts).
  * @module
  */
+import { timesOutAtMs } from "../../actors/job/attempt/time_limits.ts";
 import { REPLAY_WARNING } from "../../actors/job/attempt/error.ts";
 import {
   type PauseScope,
@@ -18,7 +19,6 @@ import type { WaitRequest } from "../../actors/job/attempt/waits.ts";
 import {
   type AttemptNews,
   type AttemptOutcome,
-  hasResult,
   STATUS_CHARS_MAX,
 } from "../../actors/job/attempt/attempt.ts";
 import { sha256 } from "../../runtime/builtin_module_driver.ts";
@@ -74,8 +74,8 @@ export class Attempt implements StepHost, CheckpointHost {
   readonly after: StepHost["after"];
   /** Called when a stored step has raised the job's `maxAttempts`. */
   onRecovery: ((attempts: number) => void) | undefined;
-  /** When its timeout began, or began anew. */
-  #timedFromMs: number;
+  /** When it began, and when it last stored a step, a checkpoint, a cursor or its progress. */
+  readonly #times: { readonly startMs: number; progressMs: number };
   readonly #facts: AttemptFacts;
   readonly #parts: ContextParts;
   readonly #write: (...parts: readonly unknown[]) => void;
@@ -104,7 +104,7 @@ export class Attempt implements StepHost, CheckpointHost {
     this.#parts = parts;
     this.#write = boundedLog(sink.log);
     this.after = parts.after ?? afterRealTime;
-    this.#timedFromMs = this.#nowMs();
+    this.#times = { startMs: this.#nowMs(), progressMs: 0 };
     this.steps = new Steps(facts.steps, {
       signal,
       spans,
@@ -117,7 +117,6 @@ export class Attempt implements StepHost, CheckpointHost {
       lost: this.#write,
       fail: (error) => this.endWith(failureOf(error)),
       keep: async (...step) => {
-        if (facts.stepsRestartTimeout && hasResult(step[3])) this.#timedFromMs = this.#nowMs();
         const recovered = await sink.step(...step);
         if (recovered) this.onRecovery?.(recovered);
       },
@@ -145,7 +144,12 @@ export class Attempt implements StepHost, CheckpointHost {
   readonly timeLeftMs = (): number => this.#timeoutAtMs - this.#nowMs();
 
   get #timeoutAtMs(): number {
-    return this.#timedFromMs + (this.#facts.timeoutMs ?? Infinity);
+    return timesOutAtMs(this.#facts, this.#times);
+  }
+
+  /** Its idle timeout begins anew. */
+  noteProgress(): void {
+    this.#times.progressMs = this.#nowMs();
   }
 
   get neighbours(): Neighbours | undefined {
@@ -403,11 +407,13 @@ export class Attempt implements StepHost, CheckpointHost {
     return this.#currentSteps?.completed(scope);
   }
 
-  /** A suspension lets the timeout begin anew, so half of that is left for the next try. */
+  /** A suspension lets the timeouts begin anew, so half of that is left for the next try. */
   isShort(delayMs: number): boolean {
     if (this.#facts.waits?.isTrial) return false;
-    const endsAfterMs = this.#nowMs() + delayMs - this.#timedFromMs;
-    return delayMs <= IN_PLACE_MS_MAX && endsAfterMs <= (this.#facts.timeoutMs ?? Infinity) / 2;
+    const { timeoutMs, idleTimeoutMs = Infinity } = this.#facts;
+    const halves = { timeoutMs: (timeoutMs ?? Infinity) / 2, idleTimeoutMs: idleTimeoutMs / 2 };
+    return delayMs <= IN_PLACE_MS_MAX &&
+      this.#nowMs() + delayMs <= timesOutAtMs(halves, this.#times);
   }
 
   /** The attempt ends now. Its last reports are made here. */

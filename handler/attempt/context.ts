@@ -18,6 +18,7 @@ import { forNode, withUndoForNode } from "./inherit_key.ts";
 import { encodeJson, lostIfRepeated } from "./json.ts";
 import { handlerName, signalName } from "./names.ts";
 import type { AttemptFacts, ContextParts } from "./parts.ts";
+import { noticingProgress } from "./progress_sink.ts";
 import { createPostpone } from "./postpone.ts";
 import { parseValue } from "../../runtime/json/values.ts";
 import { Date, defineGetter } from "./primordials.ts";
@@ -51,10 +52,13 @@ function lastCheckpoint(this: PlainContext): unknown {
 }
 
 /** The `ctx` of one attempt. */
-export function createContext(facts: AttemptFacts, parts: ContextParts): HandlerContext {
+export function createContext(facts: AttemptFacts, given: ContextParts): HandlerContext {
+  const parts: ContextParts = facts.idleTimeoutMs === undefined
+    ? given
+    : { ...given, sink: noticingProgress(given.sink, () => attempt.noteProgress()) };
   const { sink, bigint, now } = parts;
   let oddProgress = false;
-  const attempt = new Attempt(facts, parts);
+  const attempt: Attempt = new Attempt(facts, parts);
   const { steps, log } = attempt;
   const { maxAttempts = facts.attempt, job } = facts;
   const ctx: PlainContext = {

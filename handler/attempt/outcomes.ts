@@ -2,14 +2,21 @@
  * AttemptOutcomes: the outcomes of attempts that do not end by themselves.
  * @module
  */
+import {
+  type Exceeded,
+  NO_LIMITS,
+  type TimeLimits,
+  timeoutError,
+} from "../../actors/job/attempt/time_limits.ts";
 import { isPostponed } from "../../actors/job/attempt/postponement.ts";
 import type { AttemptOutcome, OrderedStopReason } from "../../actors/job/attempt/attempt.ts";
 
 /** The outcome of an attempt that was stopped for `reason`. */
-export function stopped(reason: StopReason, timeoutMs: number | null): AttemptOutcome {
+export function stopped(reason: StopReason, limits: TimeLimits): AttemptOutcome {
   switch (reason) {
     case "timeout":
-      return timedOut(timeoutMs);
+    case "idle":
+      return { kind: "timeout", error: timeoutError(limits, reason) };
     case "cancelled":
     case "deadline":
       return { kind: "cancelled" };
@@ -24,19 +31,13 @@ export function stopped(reason: StopReason, timeoutMs: number | null): AttemptOu
  */
 export function endOf(
   said: AttemptOutcome,
-  { reason, timeoutMs }: {
+  { reason, limits }: {
     readonly reason: StopReason | null | undefined;
-    readonly timeoutMs: number | null;
+    readonly limits: TimeLimits;
   },
 ): AttemptOutcome {
   if (!reason || reason === "drain" && isPostponed(said)) return said;
-  return stopped(reason, timeoutMs);
-}
-
-/** It exceeded its time-out. */
-function timedOut(timeoutMs: number | null): AttemptOutcome {
-  const message = `the attempt exceeded its timeout of ${timeoutMs ?? 0} ms`;
-  return { kind: "timeout", error: { name: "TimeoutError", message } };
+  return stopped(reason, limits);
 }
 
 /** It ended for a reason outside of it. */
@@ -60,8 +61,8 @@ export const NO_SANDBOX: AttemptOutcome = {
 };
 
 /** The outcome of an attempt that was stopped for `reason` before its handler was called. */
-export function stoppedBefore(reason: StopReason, timeoutMs: number | null): AttemptOutcome {
-  return reason === "drain" ? neverBegan("the node is draining") : stopped(reason, timeoutMs);
+export function stoppedBefore(reason: StopReason, limits = NO_LIMITS): AttemptOutcome {
+  return reason === "drain" ? neverBegan("the node is draining") : stopped(reason, limits);
 }
 
 /** Its sandbox or host ended, for an unknown reason. */
@@ -98,13 +99,13 @@ export function hostDied(
 /** From the signal that asks an attempt to stop until its end, if its handler sets no `grace`, ms. */
 export const GRACE_MS = 5_000;
 /** Why an attempt is to stop. */
-export type StopReason = "timeout" | OrderedStopReason;
+export type StopReason = Exceeded | OrderedStopReason;
 
-/** What the `reason` of an attempt's aborted signal says. A deadline is a cancellation, and only the message tells them apart. */
+/** What the `reason` of an attempt's aborted signal says. A deadline is a cancellation, and an idle timeout a timeout. */
 export function abortOf(
   why: StopReason,
-): { message: string; reason: Exclude<StopReason, "deadline"> } {
-  const reason = why === "deadline" ? "cancelled" : why;
+): { message: string; reason: Exclude<StopReason, "deadline" | "idle"> } {
+  const reason = why === "deadline" ? "cancelled" : why === "idle" ? "timeout" : why;
   const cause = why === "deadline" ? ", because the job's sla.cancelAfter has run out" : "";
   return { message: `the attempt was aborted: ${reason}${cause}`, reason };
 }

@@ -28,8 +28,7 @@ export interface AttemptFacts {
   readonly maxAttempts?: number | undefined;
   /** Null or absent: it has none. */
   readonly timeoutMs?: number | null;
-  /** Each result of a step begins that timeout anew. */
-  readonly stepsRestartTimeout?: boolean | undefined;
+  readonly idleTimeoutMs?: number | undefined;
   /** Absent: the default. */
   readonly graceMs?: number | undefined;
   readonly fence: number;

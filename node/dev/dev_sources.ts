@@ -48,7 +48,7 @@ function timeoutOfFile(readFile: ConfigSources["readFile"]): { text?: string; no
     const { $schema: _, defaults, handlers, ...others } = JSON.parse(
       readFile(CONFIG_FILE_DEFAULT) ?? "{}",
     );
-    const { timeout, stepsRestartTimeout, ...ofHandlers } = handlers ?? {};
+    const { timeout, idleTimeout, stepsRestartTimeout, ...ofHandlers } = handlers ?? {};
     const ignored = [
       ...Object.keys(others),
       ...Object.keys(ofHandlers).map((name) => `handlers.${name}`),
@@ -56,7 +56,11 @@ function timeoutOfFile(readFile: ConfigSources["readFile"]): { text?: string; no
     const note =
       `orrery dev reads only the handlers' timeout from ${CONFIG_FILE_DEFAULT}, and ignores ${ignored}. ` +
       `To use the whole file, add --config ${CONFIG_FILE_DEFAULT}`;
-    const text = JSON.stringify({ defaults, handlers: { timeout, stepsRestartTimeout } });
+    // Ignoring the last one would change what `timeout` means, so it is left to be refused.
+    const text = JSON.stringify({
+      defaults,
+      handlers: { timeout, idleTimeout, stepsRestartTimeout },
+    });
     return { text, ...(ignored !== "" && { note }) };
   } catch {
     // The parser's message could quote a password.

@@ -22,12 +22,11 @@ Deno.test("devSources() takes only the timeout of cluster.json, and names what i
     const { sources, note } = devSources({ args, env: {}, readFile: () => text });
     const outcome = loadConfig(sources);
     assert.ok(outcome.kind === "config");
-    const { timeoutMs, stepsRestartTimeout } = outcome.config.handlers;
-    return [stepsRestartTimeout && timeoutMs, note?.match(/ignores [^ ]+/)?.[0]];
+    return [outcome.config.handlers.idleTimeoutMs, note?.match(/ignores [^ ]+/)?.[0]];
   };
   const full = '{"defaults": "0.10", "queues": {}}';
-  assert.deepEqual(read(undefined), [false, undefined]);
-  const handlers = { timeout: "1m", stepsRestartTimeout: true };
+  assert.deepEqual(read(undefined), [null, undefined]);
+  const handlers = { idleTimeout: "1m" };
   assert.deepEqual(read(JSON.stringify({ handlers })), [60_000, undefined]);
   const withDir = JSON.stringify({ handlers: { ...handlers, dir: "jobs" } });
   assert.deepEqual(read(withDir), [60_000, "ignores handlers.dir."]);

@@ -24,7 +24,7 @@ export function executorOptionsOf(
     inlineAllowed: handlers.inline,
     handlerDefaults: {
       timeoutMs: handlers.timeoutMs,
-      stepsRestartTimeout: handlers.stepsRestartTimeout,
+      idleTimeoutMs: handlers.idleTimeoutMs,
     },
     sandboxes,
     dedicatedSandboxes: executors.dedicatedWorkers,

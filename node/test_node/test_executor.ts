@@ -35,16 +35,13 @@ import { declarationProblems } from "../../gateway/schedules/declared_schedule.t
 import type { Clock, Timer } from "../../runtime/clock.ts";
 import { isStepTimeout, isTimeout, withPatienceAdvice } from "./clock_advice.ts";
 import type { HandlerDefaults } from "../../runtime/defaults.ts";
-import {
-  type DefaultsInUse,
-  defaultsInUse,
-  withDefaultAdvice,
-} from "../../actors/job/attempt/default_advice.ts";
+import { limitsOf, type TimeLimits } from "../../actors/job/attempt/time_limits.ts";
 
 interface TestHandler extends
+  TimeLimits,
   Pick<
     Description,
-    "timeoutMs" | "hasDefaultTimeout" | "graceMs" | "retry" | "queue" | "options" | "schedule"
+    "graceMs" | "retry" | "queue" | "options" | "schedule"
   > {
   readonly run: InlineRun;
   /** Absent for built-in handlers, which no worker runs. */
@@ -90,7 +87,6 @@ export class TestExecutor implements Executor {
   /** The retry rules of running attempts' handlers, for jobs that were made without them. */
   readonly #retries = new WeakMap<AttemptKey, HandlerRetry>();
   readonly #defaults: HandlerDefaults;
-  readonly #defaultsInUse = new WeakMap<AttemptKey, DefaultsInUse>();
   readonly #waiting = new Map<string, { readonly order: AttemptOrder; readonly timer: Timer }>();
 
   constructor(
@@ -124,7 +120,7 @@ export class TestExecutor implements Executor {
       for (const wait of begin) if ("untilMs" in wait && wait.untilMs) onTime?.(wait.untilMs);
     };
     this.#reports = this.#submissions.wrap(withEnds(reports, (key, ended) => {
-      const outcome = withDefaultAdvice(withPatienceAdvice(ended), this.#defaultsInUse.get(key));
+      const outcome = withPatienceAdvice(ended);
       if (outcome.kind === "interrupted" && outcome.waits) noteTimes(outcome.waits);
       if (isTimeout(outcome)) timedOut(key);
       this.#endless.delete(key.token);
@@ -175,21 +171,25 @@ export class TestExecutor implements Executor {
     if (waiting === undefined) return queueMicrotask(() => this.#inline.abort(token, reason));
     waiting.timer.cancel();
     this.#waiting.delete(token);
-    this.#endSoon(waiting.order, stoppedBefore(reason, null));
+    this.#endSoon(waiting.order, stoppedBefore(reason));
   }
 
   handlers(): readonly HandlerInfo[] {
-    return Array.from(this.#handlers, ([name, { timeoutMs, retry, queue, options, schedule }]) => ({
-      name,
-      timeoutMs,
-      kind: "module",
-      isolation: "inline",
-      file: null,
-      ...(retry !== null && { retry }),
-      ...(queue !== undefined && { queue }),
-      ...(options !== undefined && { options }),
-      ...(schedule !== undefined && { schedule }),
-    }));
+    return Array.from(
+      this.#handlers,
+      ([name, { timeoutMs, idleTimeoutMs, retry, queue, options, schedule }]) => ({
+        name,
+        timeoutMs,
+        idleTimeoutMs,
+        kind: "module",
+        isolation: "inline",
+        file: null,
+        ...(retry !== null && { retry }),
+        ...(queue !== undefined && { queue }),
+        ...(options !== undefined && { options }),
+        ...(schedule !== undefined && { schedule }),
+      }),
+    );
   }
 
   knows(name: string): boolean {
@@ -218,7 +218,7 @@ export class TestExecutor implements Executor {
       exportType: typeof definition,
       runType: typeof run,
       fields: { ...fields, ...(bigint !== undefined && { bigint }) },
-    }, this.#defaults.timeoutMs);
+    }, this.#defaults);
     if (described.kind === "problems") {
       throw new TypeError(`${definition.name}: ${described.problems.join("; ")}`);
     }
@@ -247,10 +247,10 @@ export class TestExecutor implements Executor {
     this.#submissions.begin(order, null);
     this.#began(order);
     if (handler.retry !== null) this.#retries.set(order.key, handler.retry);
-    const used = defaultsInUse(order, handler, this.#defaults);
-    if (used !== undefined) this.#defaultsInUse.set(order.key, used);
-    const timeoutMs = order.timeoutMs ?? handler.timeoutMs;
-    if (timeoutMs === null) this.#endless.add(order.key.token);
+    const limits = limitsOf(order, handler);
+    if ((limits.timeoutMs ?? limits.idleTimeoutMs) === undefined) {
+      this.#endless.add(order.key.token);
+    }
     const { run, middleware } = handler;
     const chain = middleware &&
       new MiddlewareChain(middleware, (ctx, payload) => run(ctx, payload, order.payload));
@@ -261,9 +261,7 @@ export class TestExecutor implements Executor {
       bigint: handler.bigint,
       unwind: handler.unwind,
       retry: handler.rules,
-      timeoutMs,
-      stepsRestartTimeout: this.#defaults.stepsRestartTimeout && order.timeoutMs === null &&
-        handler.hasDefaultTimeout,
+      limits,
       ...(handler.graceMs !== null && { graceMs: handler.graceMs }),
     });
   }

@@ -24,8 +24,8 @@ type attempt struct {
 	grace     time.Duration
 	isTrial   bool // see [TrialReplay]
 
-	hasDefaultTimeout bool             // its timeout is that of the worker
-	restarting        *restartingTimer // nil unless the results of steps restart its timeout
+	hasDefaultTimeout bool       // neither its job nor its handler has a timeout
+	idle              *idleTimer // nil unless it has an idle timeout
 
 	// Guarded by the worker's mutex.
 	outbox
@@ -87,11 +87,8 @@ type attempt struct {
 // run calls the handler and reports how it ended. If the handler ignores its context, the attempt
 // ends without it after the grace period.
 func (a *attempt) run(ctx context.Context, handler Handler) {
-	if a.TimeoutMs > 0 {
-		var cancel context.CancelFunc
-		ctx, cancel = a.withTimeout(ctx, handler)
-		defer cancel()
-	}
+	ctx, cancel := a.withTimeouts(ctx, handler)
+	defer cancel()
 	if a.CancelInMs > 0 {
 		defer time.AfterFunc(time.Duration(a.CancelInMs)*time.Millisecond, func() { a.stop(errPastDeadline) }).Stop()
 	}

@@ -1,25 +1,33 @@
 package orrery
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
-// This file has the timeout of an attempt, and what the logs say about it.
+// This file has the two timeouts of an attempt, and what the logs say about them.
 
-// restartingTimer is a timeout that can begin anew, which the deadline of a context can't.
-type restartingTimer struct {
-	length time.Duration
-	timer  *time.Timer
+// idleTimer is a timeout that can begin anew, which the deadline of a context can't.
+type idleTimer struct {
+	length    time.Duration
+	isDefault bool // it is that of the worker
+	timer     *time.Timer
+	hasFired  atomic.Bool
 
 	mu    sync.Mutex
 	endAt time.Time
 }
 
-// restart does nothing once the timer has fired or was stopped.
-func (t *restartingTimer) restart() {
+// noteProgress begins the idle timeout anew, unless it has passed.
+func (a *attempt) noteProgress() {
+	t := a.idle
+	if t == nil {
+		return
+	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.timer.Stop() {
@@ -30,40 +38,63 @@ func (t *restartingTimer) restart() {
 
 func (a *attempt) timeout() time.Duration { return time.Duration(a.TimeoutMs) * time.Millisecond }
 
-// withTimeout returns a context that ends with [ErrTimeout] at the attempt's timeout.
-func (a *attempt) withTimeout(ctx context.Context, handler Handler) (context.Context, context.CancelFunc) {
+// withTimeouts returns a context that ends with [ErrTimeout] at the attempt's timeout or idle timeout.
+func (a *attempt) withTimeouts(ctx context.Context, handler Handler) (context.Context, context.CancelFunc) {
 	_, hasOwn := handler.declaration["timeout"]
-	a.hasDefaultTimeout = !hasOwn && a.TimeoutMs == millis(a.worker.timeout)
-	if !a.hasDefaultTimeout || !a.MayRestart {
-		return context.WithTimeoutCause(ctx, a.timeout(), ErrTimeout)
+	a.hasDefaultTimeout = !hasOwn && a.TimeoutMs == max(0, millis(a.worker.timeout))
+	cancel := func() {}
+	if a.TimeoutMs > 0 {
+		ctx, cancel = context.WithTimeoutCause(ctx, a.timeout(), ErrTimeout)
+	}
+	ofHandler, _ := handler.declaration["idleTimeout"].(int64)
+	length, isDefault := time.Duration(cmp.Or(a.IdleTimeoutMs, ofHandler))*time.Millisecond, false
+	if length == 0 && a.hasDefaultTimeout {
+		length, isDefault = a.worker.idleTimeout, true
+	}
+	if length <= 0 || a.isTrial {
+		return ctx, cancel
 	}
 	ctx, end := context.WithCancelCause(ctx)
-	timer := time.AfterFunc(a.timeout(), func() { end(ErrTimeout) })
-	a.restarting = &restartingTimer{length: a.timeout(), timer: timer, endAt: time.Now().Add(a.timeout())}
+	idle := &idleTimer{length: length, isDefault: isDefault, endAt: time.Now().Add(length)}
+	idle.timer = time.AfterFunc(length, func() {
+		idle.hasFired.Store(ctx.Err() == nil)
+		end(ErrTimeout)
+	})
+	a.idle = idle
 	return ctx, func() {
+		idle.timer.Stop()
 		end(nil)
-		timer.Stop()
+		cancel()
 	}
 }
 
-// deadline returns when the attempt times out, unless a step restarts its timeout before.
+// deadline returns when the attempt times out, unless it makes progress before.
 func (a *attempt) deadline() (time.Time, bool) {
-	if a.restarting == nil {
-		return a.ctx.Deadline()
+	whole, hasWhole := a.ctx.Deadline()
+	if a.idle == nil {
+		return whole, hasWhole
 	}
-	a.restarting.mu.Lock()
-	defer a.restarting.mu.Unlock()
-	return a.restarting.endAt, true
+	a.idle.mu.Lock()
+	defer a.idle.mu.Unlock()
+	if hasWhole {
+		return earlier(whole, a.idle.endAt), true
+	}
+	return a.idle.endAt, true
 }
 
-// timeoutAdvice names the option behind the default timeout, which the handler's code doesn't mention.
+// timeoutAdvice names the option behind a timeout, unless that is plain from the handler's code.
 func (a *attempt) timeoutAdvice() string {
-	advice := fmt.Sprintf("%v is the default Timeout here (docs/context.md#timeouts): give the JobType a longer one, or NoTimeout", a.timeout())
-	if a.restarting == nil {
-		return advice + ". With StepsRestartTimeout, each stored step would restart it"
+	switch {
+	case a.idle != nil && a.idle.hasFired.Load():
+		advice := fmt.Sprintf("it has stored no step, checkpoint, cursor or progress within its IdleTimeout of %v", a.idle.length)
+		if a.idle.isDefault {
+			advice += ". That is the default here (docs/context.md#timeouts): report progress, or give the JobType a longer one, or NoTimeout"
+		}
+		return advice
+	case a.hasDefaultTimeout && a.TimeoutMs > 0:
+		return fmt.Sprintf("%v is the default Timeout here (docs/context.md#timeouts): give the JobType a longer one, or NoTimeout", a.timeout())
 	}
-	return advice + ". Or make each part of the work a step: a step's result restarts this timeout, " +
-		"but a checkpoint or a cursor doesn't"
+	return ""
 }
 
 // checkStepTimeout logs once that a step can never get the time of its own Timeout.

@@ -58,6 +58,7 @@ func (a *attempt) writeCheckpoint(ctx context.Context, text string) error {
 	if err := a.whyNoCheckpoint(ctx); err != nil {
 		return err
 	}
+	a.noteProgress()
 	report := a.worker.queueAwaited(a, reportBody{Kind: "checkpoint", Value: text, Note: a.noteText()})
 	a.mu.Unlock()
 	err := a.stored(report)

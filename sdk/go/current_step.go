@@ -114,6 +114,7 @@ func (a *attempt) checkResumable(step *runningStep, what string) error {
 
 // storeCursor is called with a.mu, which it releases meanwhile. "null" deletes the cursor.
 func (a *attempt) storeCursor(step *runningStep, text string) error {
+	a.noteProgress()
 	report := a.worker.queueAwaited(a, reportBody{Kind: "cursor", Name: step.name, Turn: step.turn, Value: text})
 	a.mu.Unlock()
 	v := a.await(report)

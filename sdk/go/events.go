@@ -101,7 +101,7 @@ func (w *Worker) tellFailure(a *attempt, err error, state State, isHeld bool) {
 	if stack := stackOf(err); stack != "" {
 		fields = append(fields, "stack", stack)
 	}
-	if err == ErrTimeout && a.hasDefaultTimeout {
+	if err == ErrTimeout && a.timeoutAdvice() != "" {
 		fields = append(fields, "advice", a.timeoutAdvice())
 	}
 	ctx := a.contextAfterEnd()

@@ -88,6 +88,7 @@ func Progress(ctx context.Context, percent float64) {
 	if math.IsNaN(percent) || percent < 0 || percent > 100 {
 		Logf(ctx, "progress must be from 0 to 100, but was %v", percent)
 	} else if a, err := attemptIn(ctx, "Progress"); err == nil && !a.isMuted(ctx) {
+		a.noteProgress()
 		a.worker.queueLatest(a, &a.lastProgress, reportBody{Kind: "progress", Percent: &percent})
 	}
 }

@@ -70,6 +70,7 @@ type Job struct {
 	// The other options that it was submitted with. Each is zero if the job doesn't have it.
 	Retry            JobRetry          `json:"retry"`
 	Timeout          Milliseconds      `json:"timeout"`
+	IdleTimeout      Milliseconds      `json:"idleTimeout"`
 	Expires          Milliseconds      `json:"expires"` // only if it was given as a duration
 	ExpiresAt        time.Time         `json:"expiresAt"`
 	SLA              JobSLA            `json:"sla"`

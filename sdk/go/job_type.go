@@ -17,6 +17,10 @@ type JobType[P, R any] struct {
 	Grace    time.Duration // how long a handler may clean up after its context ends; default: 5 s
 	Schedule *Schedule     // created when a worker with this handler starts
 
+	// IdleTimeout ends an attempt that has stored no step, checkpoint, cursor or progress for this long. It is
+	// for jobs without their own, and may be [NoTimeout].
+	IdleTimeout time.Duration
+
 	// OnFailure names the handler that gets a job with a [Failure] when a job of this type fails for good, or its
 	// SLA.CancelAfter cancels it.
 	OnFailure string
@@ -82,6 +86,7 @@ func newHandler[P, R, Payload any](
 	declaration["name"] = t.Name
 	set(declaration, "queue", t.Queue)
 	set(declaration, "timeout", millis(t.Timeout))
+	set(declaration, "idleTimeout", millis(t.IdleTimeout))
 	set(declaration, "grace", millis(t.Grace))
 	set(declaration, "onFailure", t.OnFailure)
 	if t.Retry != nil {

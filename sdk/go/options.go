@@ -16,6 +16,7 @@ type SubmitOptions struct {
 	Delay          time.Duration     // how long from now the job is due; a negative one means now
 	Retry          *Retry            // default: the handler's
 	Timeout        time.Duration     // the longest that one attempt may run; default: the handler's
+	IdleTimeout    time.Duration     // the longest that it may store no progress; default: the handler's
 	Expires        time.Duration     // cancels the job if it hasn't started this long after it was due
 	AtMostOnce     bool              // an attempt that was lost is not repeated
 	AtLeastOnce    bool              // the default, unless the handler declares AtMostOnce
@@ -140,6 +141,7 @@ func (o SubmitOptions) fields() object {
 	setTime(fields, "runAt", o.RunAt)
 	set(fields, "delay", max(0, millis(o.Delay)))
 	set(fields, "timeout", millis(o.Timeout))
+	set(fields, "idleTimeout", millis(o.IdleTimeout))
 	set(fields, "expires", millis(o.Expires))
 	set(fields, "concurrencyKey", o.ConcurrencyKey)
 	set(fields, "maxPostponements", o.MaxPostponements)
@@ -209,6 +211,7 @@ func (o SubmitOptions) withDefaults(defaults SubmitOptions) SubmitOptions {
 	extra := defaults.fields()
 	delete(extra, "retry")
 	delete(extra, "timeout")
+	delete(extra, "idleTimeout")
 	delete(extra, "delivery")
 	if o.sendsSignal() { // A node then takes these only from the worker's declaration.
 		delete(extra, "expires")

@@ -63,8 +63,8 @@ type assignment struct {
 	Fence            int64             `json:"fence"`
 	ScheduledForMs   int64             `json:"scheduledForMs"`
 	TimeoutMs        int64             `json:"timeoutMs"`
-	CancelInMs       int64             `json:"cancelInMs"`        // the time that its SLA.CancelAfter leaves it; 0 without one
-	MayRestart       bool              `json:"mayRestartTimeout"` // the node lets the result of a step restart the timeout
+	CancelInMs       int64             `json:"cancelInMs"`    // the time that its SLA.CancelAfter leaves it; 0 without one
+	IdleTimeoutMs    int64             `json:"idleTimeoutMs"` // only the job's own
 	Checkpoint       string            `json:"checkpoint"`
 	CheckpointFinal  bool              `json:"checkpointFinal"` // set by a handler that wasn't strict; the note is then an earlier checkpoint's
 	CheckpointNote   string            `json:"checkpointNote"`

@@ -375,9 +375,7 @@ func (a *attempt) storeStep(body reportBody) error {
 		body.Position = &position
 	}
 	a.noteStepBesideWaits()
-	if a.restarting != nil && body.Error == nil {
-		a.restarting.restart()
-	}
+	a.noteProgress()
 	report := a.worker.queueAwaited(a, body)
 	a.mu.Unlock()
 	err := a.stored(report)

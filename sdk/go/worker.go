@@ -31,13 +31,14 @@ const (
 // sends what handlers report and asks for jobs for the slots that this frees, and heartbeats.go keeps
 // the leases.
 type Worker struct {
-	connection *connection
-	handlers   map[string]Handler
-	middleware func(context.Context, func(context.Context) error) error
-	listeners  listeners
-	lease      time.Duration
-	timeout    time.Duration // the default of its handlers
-	log        *slog.Logger
+	connection  *connection
+	handlers    map[string]Handler
+	middleware  func(context.Context, func(context.Context) error) error
+	listeners   listeners
+	lease       time.Duration
+	timeout     time.Duration // the default of its handlers
+	idleTimeout time.Duration // likewise
+	log         *slog.Logger
 
 	hasToldOfDeadlines atomic.Bool // that OnFailed isn't called for them
 	hasToldOfOldNode   atomic.Bool
@@ -115,6 +116,7 @@ func NewWorker(client *Client, options WorkerOptions) (*Worker, error) {
 		listeners:     listeners{options.OnCompleted, options.OnRetry, options.OnFailed},
 		lease:         cmp.Or(options.Lease, defaultLease),
 		timeout:       options.Timeout,
+		idleTimeout:   options.IdleTimeout,
 		log:           cmp.Or(options.Logger, slog.Default()),
 		slotsFreed:    make(signal, 1),
 		reportsQueued: make(signal, 1),

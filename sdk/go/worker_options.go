@@ -4,14 +4,14 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
+	"slices"
 	"time"
 )
 
-// NoTimeout is the Timeout of a [JobType] or a worker that declines the default one. A single job can't have it.
+// NoTimeout is the Timeout or IdleTimeout of a [JobType] or a worker that declines the default one. A single job can't have it.
 const NoTimeout = -time.Millisecond
 
 // WorkerOptions configure a [Worker]. Only Handlers is required.
@@ -24,10 +24,9 @@ type WorkerOptions struct {
 	Logger      *slog.Logger  // for failed attempts and problems with the connection; default: slog.Default()
 	Timeout     time.Duration // for its handlers without their own, or [NoTimeout]
 
-	// StepsRestartTimeout lets each stored step restart that Timeout, so that it ends only the attempts that hang.
-	// The context of such an attempt has no deadline: it is cancelled with the cause [ErrTimeout].
-	StepsRestartTimeout   bool
-	NoStepsRestartTimeout bool // declines the StepsRestartTimeout of Defaults
+	// IdleTimeout ends an attempt that has stored no step, checkpoint, cursor or progress for this long, unless
+	// its handler or job sets a Timeout or an IdleTimeout. Its context is then cancelled with the cause [ErrTimeout].
+	IdleTimeout time.Duration
 
 	// URLs are those of several nodes, in place of the client's URL. A random one is used, and the next when it fails.
 	URLs []string
@@ -45,7 +44,7 @@ type WorkerOptions struct {
 	DropLateResults   bool // has no effect: late results that may be incomplete are always dropped
 	NoDropLateResults bool // is refused by [NewWorker]
 
-	Defaults  string // "0.10" stands for a Timeout of ten minutes with StepsRestartTimeout, unless you set these
+	Defaults  string // "0.10" stands for an IdleTimeout of ten minutes, unless you set that; refused beside Timeout
 	Strict    bool   // has no effect: every handler follows the rules of replays
 	NotStrict bool   // is refused by [NewWorker]
 }
@@ -58,8 +57,16 @@ func (o WorkerOptions) checked() (WorkerOptions, error) {
 	if o.NotStrict {
 		return o, notStrictError("the worker")
 	}
-	if o.StepsRestartTimeout && o.NoStepsRestartTimeout {
-		return o, errors.New("orrery: the worker has both StepsRestartTimeout and NoStepsRestartTimeout; set only one")
+	if o.Defaults != "" && o.Timeout != 0 {
+		spellings := fmt.Sprintf("Remove Defaults. To end only attempts that store no progress, write IdleTimeout: %v "+
+			"instead. To limit the whole attempt, keep Timeout: %[1]v", o.Timeout)
+		if o.Timeout == NoTimeout {
+			spellings = "Remove both"
+		}
+		return o, fmt.Errorf("orrery: the worker's Timeout can't be used beside Defaults, which has changed its meaning. %s: see %s", spellings, upgradesPage)
+	}
+	if o.IdleTimeout < 0 && o.IdleTimeout != NoTimeout {
+		return o, fmt.Errorf("orrery: the worker's IdleTimeout must be above zero or NoTimeout, but is %v", o.IdleTimeout)
 	}
 	if o.NoDropLateResults {
 		return o, fmt.Errorf("orrery: the worker has NoDropLateResults. Remove it, and give a step whose late result must stay the option KeepLateResult: see %s", upgradesPage)
@@ -68,7 +75,7 @@ func (o WorkerOptions) checked() (WorkerOptions, error) {
 		return o, fmt.Errorf("orrery: the worker's Timeout must be above zero or NoTimeout, but is %v", o.Timeout)
 	}
 	if o.Defaults != "" {
-		o.Timeout, o.StepsRestartTimeout = cmp.Or(o.Timeout, 10*time.Minute), !o.NoStepsRestartTimeout
+		o.IdleTimeout = cmp.Or(o.IdleTimeout, 10*time.Minute)
 	}
 	return o, nil
 }
@@ -77,16 +84,26 @@ func notStrictError(what string) error {
 	return fmt.Errorf("orrery: %s has NotStrict, but every handler is strict. Remove that option: see %s", what, storedWorkflowsPage)
 }
 
-// sdk names the library, and tells the nodes of the worker's Defaults and StepsRestartTimeout.
+// sdk names the library, and tells the nodes of the worker's Defaults and IdleTimeout.
 func (o WorkerOptions) sdk() string {
 	sdk := "orrery-go/" + Version
 	if o.Defaults != "" {
 		sdk += " defaults/" + o.Defaults
 	}
-	if o.StepsRestartTimeout {
-		sdk += " timeout/steps"
+	if o.IdleTimeout <= 0 {
+		return sdk
 	}
-	return sdk
+	if slices.ContainsFunc(o.Handlers, Handler.declinesTimeouts) {
+		return fmt.Sprintf("%s idle-partly/%d", sdk, millis(o.IdleTimeout))
+	}
+	return fmt.Sprintf("%s idle/%d", sdk, millis(o.IdleTimeout))
+}
+
+// declinesTimeouts tells whether the handler has NoTimeout, and no other limit.
+func (h Handler) declinesTimeouts() bool {
+	whole, _ := h.declaration["timeout"].(int64)
+	idle, _ := h.declaration["idleTimeout"].(int64)
+	return min(whole, idle) < 0 && max(whole, idle) <= 0
 }
 
 // declaredWith returns the handler's declaration for a worker that has this Timeout.
@@ -95,8 +112,10 @@ func (h Handler) declaredWith(timeout time.Duration) object {
 	if _, hasOwn := declaration["timeout"]; !hasOwn {
 		set(declaration, "timeout", millis(timeout))
 	}
-	if declaration["timeout"] == millis(NoTimeout) {
-		delete(declaration, "timeout")
+	for _, limit := range []string{"timeout", "idleTimeout"} {
+		if declaration[limit] == millis(NoTimeout) {
+			delete(declaration, limit)
+		}
 	}
 	return declaration
 }

@@ -15,23 +15,24 @@ func TestDefaultsGiveWayToExplicitOptions(t *testing.T) {
 		job    job
 		want   string
 	}{
-		{WorkerOptions{}, job{}, "<nil> false"},
-		{WorkerOptions{Strict: true}, job{Strict: true}, "<nil> false"},
-		{WorkerOptions{Defaults: "0.10"}, job{}, "600000 true"},
-		{WorkerOptions{Defaults: "0.10"}, job{Timeout: time.Second}, "1000 true"},
-		{WorkerOptions{Defaults: "0.10"}, job{Timeout: NoTimeout}, "<nil> true"},
-		{WorkerOptions{Defaults: "0.10", Timeout: NoTimeout}, job{}, "<nil> true"},
-		{WorkerOptions{Defaults: "0.10", Timeout: time.Minute, NoStepsRestartTimeout: true}, job{}, "60000 false"},
+		{WorkerOptions{}, job{}, "<nil> <nil> []"},
+		{WorkerOptions{Strict: true}, job{Strict: true}, "<nil> <nil> []"},
+		{WorkerOptions{Defaults: "0.10"}, job{}, "<nil> <nil> [defaults/0.10 idle/600000]"},
+		{WorkerOptions{Defaults: "0.10", IdleTimeout: NoTimeout}, job{}, "<nil> <nil> [defaults/0.10]"},
+		{WorkerOptions{IdleTimeout: time.Second}, job{Timeout: time.Minute}, "60000 <nil> [idle/1000]"},
+		{WorkerOptions{IdleTimeout: time.Second}, job{Timeout: NoTimeout}, "<nil> <nil> [idle-partly/1000]"},
+		{WorkerOptions{IdleTimeout: time.Second}, job{IdleTimeout: NoTimeout}, "<nil> <nil> [idle-partly/1000]"},
+		{WorkerOptions{Timeout: time.Minute}, job{IdleTimeout: time.Second}, "60000 1000 []"},
 	} {
 		options, err := c.worker.checked()
 		options.Handlers = []Handler{c.job.Handle(func(context.Context, int) (int, error) { return 0, nil })}
 		declared := new(Worker).declare(options)
-		restarts := strings.HasSuffix(declared["sdk"].(string), " timeout/steps")
-		if got := fmt.Sprint(declared["handlers"].([]object)[0]["timeout"], restarts); got != c.want || err != nil {
+		handler, words := declared["handlers"].([]object)[0], strings.Fields(declared["sdk"].(string))[1:]
+		if got := fmt.Sprint(handler["timeout"], handler["idleTimeout"], words); got != c.want || err != nil {
 			t.Errorf("%+v: got %s and the error %v", c, got, err)
 		}
 	}
-	for _, wrong := range []WorkerOptions{{StepsRestartTimeout: true, NoStepsRestartTimeout: true}, {Timeout: -1}} {
+	for _, wrong := range []WorkerOptions{{IdleTimeout: -1}, {Timeout: -1}} {
 		if _, err := wrong.checked(); err == nil {
 			t.Errorf("%+v was accepted", wrong)
 		}
@@ -48,6 +49,7 @@ func TestRemovedChoicesAreRefusedWithTheUpgradePage(t *testing.T) {
 	}
 	for want, options := range map[string]WorkerOptions{
 		`but is "0.9"`:                     {Handlers: handlers(false), Defaults: "0.9"},
+		"write IdleTimeout: 1m0s instead":  {Handlers: handlers(false), Defaults: "0.10", Timeout: time.Minute},
 		"the option KeepLateResult":        {Handlers: handlers(false), NoDropLateResults: true},
 		"the worker has NotStrict":         {Handlers: handlers(false), NotStrict: true},
 		`the handler "test" has NotStrict`: {Handlers: handlers(true)},

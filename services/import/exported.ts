@@ -55,6 +55,7 @@ const REQUEST_FIELDS: {
   maxPostponements: "copied",
   collect: "converted",
   timeout: "converted",
+  idleTimeout: "converted",
   retention: "converted",
   expires: "converted",
   sla: "converted",
@@ -184,11 +185,12 @@ function withoutIdleRetry(job: Document): Document {
 }
 
 /** The API tells spans in milliseconds, and warns of short ones that have no unit. */
-function withUnits({ timeout, retention }: Document): Document {
+function withUnits({ timeout, idleTimeout, retention }: Document): Document {
   const kept = Object.entries(retention as Document).map(([name, ms]) => [name, `${ms}ms`]);
   return {
     retention: Object.fromEntries(kept),
     ...(timeout != null && { timeout: `${timeout}ms` }),
+    ...(idleTimeout !== undefined && { idleTimeout: `${idleTimeout}ms` }),
   };
 }
 

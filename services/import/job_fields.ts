@@ -19,6 +19,7 @@ export const JOB_FIELDS = {
   "retry.notOn": "list",
   "retry.exhausted": "text",
   "timeout": "text",
+  "idleTimeout": "text",
   "expires": "time",
   "sla": "json",
   "sla.startWithin": "text",
@@ -148,6 +149,13 @@ export const JOB_FIELD_OPTIONS = {
     takes: "10m",
     what: "timeout per attempt",
     field: "timeout",
+    form: "text",
+  },
+  "idle-timeout": {
+    type: "string",
+    takes: "10m",
+    what: "end an attempt that has stored no step, checkpoint, cursor or progress for this long",
+    field: "idleTimeout",
     form: "text",
   },
   "expires": {

@@ -10,6 +10,7 @@ import { isExhausted } from "../../actors/job/failure/hold.ts";
 import { decodeSchedule, SCHEDULE_KIND } from "../../actors/schedule/codec.ts";
 import { jobsOf } from "../../actors/schedule/run/run.ts";
 import { decodeJob, JOB_KIND } from "../../actors/job/codec.ts";
+import type { JobSpec } from "../../actors/job/spec.ts";
 import { keepsSignals } from "../../actors/job/waits/key_signal_state.ts";
 import { hasKeptKeys } from "../../actors/job/waits/step_keys.ts";
 import { decodeWebhook, needsRound, WEBHOOK_KIND } from "../../actors/webhook/codec.ts";
@@ -29,6 +30,10 @@ export interface Feature {
   };
 }
 
+function hasNewOption(job: Pick<JobSpec, "exhausted" | "idleTimeoutMs">): boolean {
+  return (job.exhausted ?? job.idleTimeoutMs) !== undefined;
+}
+
 export const FEATURES = {
   submitOrder: { title: "the order of submissions in the step reports of workers" },
   onFailure: { title: "handlers with onFailure" },
@@ -45,25 +50,32 @@ export const FEATURES = {
       advice: "let these jobs end, and purge those that have the option",
     },
   },
-  exhaustedInFlows: {
-    title: "flows whose jobs have retry.exhausted",
+  idleTimeout: {
+    title: "jobs with their own idleTimeout",
+    stored: {
+      kind: JOB_KIND,
+      preventsRollback: (snapshot) => decodeJob(snapshot).spec.idleTimeoutMs !== undefined,
+      advice: "let these jobs end, and purge them",
+    },
+  },
+  optionsInFlows: {
+    title: "flows whose jobs have retry.exhausted or idleTimeout",
     stored: {
       kind: FLOW_KIND,
       preventsRollback(snapshot) {
         const { spec: { nodes, callback }, createdAtMs } = decodeFlow(snapshot);
         return [...nodes.map(({ job }) => job), ...callback ? [callback] : []].some((job) =>
-          readFlowJob(job, { createdAtMs, nowMs: createdAtMs }).exhausted !== undefined
+          hasNewOption(readFlowJob(job, { createdAtMs, nowMs: createdAtMs }))
         );
       },
       advice: "let these flows end, and purge them",
     },
   },
-  exhaustedInSchedules: {
-    title: "schedules whose jobs have retry.exhausted",
+  optionsInSchedules: {
+    title: "schedules whose jobs have retry.exhausted or idleTimeout",
     stored: {
       kind: SCHEDULE_KIND,
-      preventsRollback: (snapshot) =>
-        jobsOf(decodeSchedule(snapshot).spec).some(({ exhausted }) => exhausted !== undefined),
+      preventsRollback: (snapshot) => jobsOf(decodeSchedule(snapshot).spec).some(hasNewOption),
       advice: "remove the option from these schedules",
     },
   },

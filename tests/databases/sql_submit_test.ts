@@ -139,6 +139,7 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
           `'a', options => '{"retry": {"exhausted": "wait"}}'`,
           /retry.exhausted must be fail or hold/,
         ],
+        [`'a', options => '{"idleTimeout": 0}'`, /idleTimeout must be a duration from 1 ms/],
         [`'a', options => '{"collect": true}'`, /collect must be false, or an object/],
         [`'a', options => '{"collect": {"key": ""}}'`, /collect.key must be a string/],
         [`'a', options => '{"collect": {"wait": "soon"}}'`, /collect.wait must be a duration/],

@@ -29,7 +29,7 @@ const INTENDED: Readonly<Record<string, readonly RegExp[]>> = {
   start: [/^deno task test:(all-releases|released): is gone$/],
   configuration: [
     / › (keepRequireTls|dropRemovedRetry|freshIdempotencyKeys|strictSignalKeys): is gone$/,
-    / › progressResetsPostponements: is gone$/,
+    / › (progressResetsPostponements|stepsRestartTimeout): is gone$/,
     /^\(cluster.json\) › (inherit|schedules › flowDeadlinesFromFire): is gone$/,
     / › defaults: was "0\.[89]"/,
     / › strictStorage: is gone$/,
@@ -43,6 +43,7 @@ const INTENDED: Readonly<Record<string, readonly RegExp[]>> = {
     / › pauseUndeclared( › =)?: was "never"/,
   ],
   imports: [
+    / › stepsRestartTimeout: is gone$/,
     / › cancels?Dependents: is gone$/,
     /^node.ts › .* › purge › .* › starts: is gone$/,
     / › replacedAtMs: is gone$/,
@@ -67,12 +68,15 @@ const INTENDED: Readonly<Record<string, readonly RegExp[]>> = {
     /^log › job\.(limit-passed|completed-late|deadline-exceeded|items-expired|key-freed|overtaken): is gone$/,
     /^log › job\.place-(among-keys|lapsed|lost): is gone$/,
   ],
-  go: [/^RetryOptions › (SubmitChanged|KeepTime): is gone$/],
+  go: [
+    /^WorkerOptions › (No)?StepsRestartTimeout: is gone$/,
+    /^RetryOptions › (SubmitChanged|KeepTime): is gone$/,
+  ],
   python: [
     / › purge › \(cancel_dependents\): is gone$/,
     / › retry › \((submit_changed|keep_time)\): is gone$/,
     /^\w*(Task|Handler) › strict: is gone$/,
-    / › \((progress_resets_postponements|exit_when_refused|reserve_step_keywords|on_commit)\): is gone$/,
+    / › \((progress_resets_postponements|steps_restart_timeout|exit_when_refused|reserve_step_keywords|on_commit)\): is gone$/,
     / › \((fresh_idempotency_keys|inherit_concurrency_key|inherit_retry|strict_signal_keys)\): is gone$/,
   ],
 };

@@ -57,23 +57,23 @@ Deno.test("the workers of BullMQ and Celery get no timeout from a node's default
 
 Deno.test("a timeout names the option only if it is the worker's default", async () => {
   for (
-    const [suffix, timeout, isNamed] of [
-      [" defaults/0.10", undefined, true],
-      [" defaults/0.10", "10m", false],
-      ["", undefined, false],
+    const [suffix, isNamed] of [
+      [" idle/600000", true],
+      [" idle-partly/600000", true],
+      ["", false],
     ] as const
   ) {
     const { ask } = virtualNode(NOW);
     const worker = {
       id: "w",
-      sdk: `orrery-go/0.10.0${suffix}`,
-      handlers: [{ name: "a", timeout: "10m" }],
+      sdk: `orrery-go/0.11.0${suffix}`,
+      handlers: [{ name: "a" }],
     };
-    await ask("POST /job", { id: "j", name: "a", timeout, retry: { attempts: 1 } });
+    await ask("POST /job", { id: "j", name: "a", retry: { attempts: 1 } });
     const { token } = (await ask<Polled>("POST /work", { worker, ...POLL })).attempts[0]!;
     await ask("POST /work", { worker, reports: [{ kind: "timeout", token, seq: 1 }] });
     const { message } = (await ask<Shown>("GET /job/j")).error;
-    assert.equal(message.includes("the default `timeout`"), isNamed, message);
+    assert.equal(message.includes("the default `idleTimeout`"), isNamed, message);
   }
 });
 

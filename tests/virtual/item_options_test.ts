@@ -78,6 +78,7 @@ const OTHER_VALUES: Record<string, Json> = {
   "sla": { sla: { succeedWithin: "1h" } },
   "delivery": { delivery: "at-most-once" },
   "retention": { retention: { failed: "1h" } },
+  "idleTimeout": { idleTimeout: "1m" },
   "maxPostponements": { maxPostponements: 0 },
   "tags": { tags: ["user:2"] },
   "expires": { expires: "1h" },

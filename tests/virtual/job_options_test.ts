@@ -22,6 +22,7 @@ const ALL = {
   priority: 7,
   retry: { attempts: 1 },
   timeout: 61_000,
+  idleTimeout: 60_500,
   expires: 62_000,
   sla: { finishWithin: 63_000 },
   delivery: "at-most-once",
@@ -122,7 +123,7 @@ Deno.test("a handler's options apply on every way to its jobs", async () => {
   for (const [name, place] of Object.entries<Place>(places)) {
     const job = await jobFrom({ ...place, handler: { ...ALL, ...place.handler } });
     // Attempts read these from the handler, so a job need not have them.
-    const ofAttempts = { timeout: ALL.timeout, retry: ALL.retry };
+    const ofAttempts = { timeout: ALL.timeout, idleTimeout: ALL.idleTimeout, retry: ALL.retry };
     assert.deepEqual({ ...optionsOf(job), ...ofAttempts }, ALL, name);
   }
 });
@@ -204,8 +205,8 @@ Deno.test("the other places have every option, or a reason", async () => {
       has: NAMES.filter(inSource),
       lacks: {
         "all its jobs have one handler, which declares these": [
-          ...["retry", "timeout", "expires", "sla", "delivery", "tags", "retention"] as const,
-          ...["concurrencyKey", "metadata", "maxPostponements", "collect"] as const,
+          ...["retry", "timeout", "idleTimeout", "expires", "sla", "delivery", "tags"] as const,
+          ...["retention", "concurrencyKey", "metadata", "maxPostponements", "collect"] as const,
         ],
       },
     },
@@ -229,7 +230,7 @@ Deno.test("a job's own options go before its handler's, three of them field by f
     metadata: { request: "r-1" },
   } as const;
   const submitted = await jobFrom({ ...waysWith(own)["a submission"], handler: ALL });
-  const { retry: _, timeout: _timeout, ...stored } = optionsOf(submitted);
+  const { retry: _, timeout: _timeout, idleTimeout: _idle, ...stored } = optionsOf(submitted);
   assert.deepEqual({ ...ALL, ...stored }, {
     ...ALL,
     ...own,
@@ -267,10 +268,15 @@ Deno.test("a worker's options hold while it is away, and change with a deploy", 
   const old = workerOf("old", { handlers: [{ name: "greet", ...ALL }] });
   await old.work({});
   await pass(100);
-  assert.deepEqual({ ...await options(), timeout: ALL.timeout }, ALL);
+  assert.deepEqual({ ...await options(), timeout: ALL.timeout, idleTimeout: ALL.idleTimeout }, ALL);
   await old.beat([], { state: "stopped" });
   await pass(60_000);
-  assert.deepEqual({ ...await options(), timeout: ALL.timeout, retry: ALL.retry }, ALL);
+  assert.deepEqual({
+    ...await options(),
+    timeout: ALL.timeout,
+    idleTimeout: ALL.idleTimeout,
+    retry: ALL.retry,
+  }, ALL);
   await workerOf("new", { handlers: [{ name: "greet", priority: 2 }] }).work({});
   const { priority, delivery } = await options();
   assert.deepEqual([priority, delivery], [2, "at-least-once"]);

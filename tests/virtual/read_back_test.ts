@@ -48,6 +48,7 @@ const SENT: Json = {
     inherit: ["jitter"],
   },
   timeout: 61_000,
+  idleTimeout: 60_500,
   expires: 62_000,
   sla: { startWithin: 63_000, finishWithin: 64_000, succeedWithin: 65_000, cancelAfter: 66_000 },
   delivery: "at-most-once",

@@ -195,6 +195,7 @@ Deno.test("every failure holds, except an error that notOn lists", async () => {
     ["step", { retry: HOLD }, "held"],
     ["fatal", { retry: HOLD }, "held"],
     ["slow", { retry: HOLD, timeout: "1s" }, "held"],
+    ["slow", { retry: HOLD, idleTimeout: "1s" }, "held"],
     ["refused", { retry: HOLD, maxPostponements: 2 }, "held"],
   ] as const;
   for (const [name, options, state] of cases) {

@@ -11,6 +11,7 @@ const OPTIONS = [
   "queue",
   "retry",
   "timeout",
+  "idleTimeout",
   "grace",
   "schedule",
   "onFailure",

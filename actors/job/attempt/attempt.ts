@@ -120,6 +120,8 @@ export interface AttemptOrder {
   readonly isList?: true | undefined;
   /** The job's own time-out, ms; null: the handler's, if it has one. */
   readonly timeoutMs: number | null;
+  /** Likewise. */
+  readonly idleTimeoutMs?: number | undefined;
   /** The attempt is stopped after this time, because of its job's `sla.cancelAfter` (ms, wall clock). */
   readonly cancelAtMs?: number | undefined;
   /** The handler must not be called before this time (ms, wall clock). */

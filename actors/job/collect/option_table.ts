@@ -40,6 +40,7 @@ export const ITEM_OPTIONS = {
     ...exhausted === undefined ? [] : [["exhausted", exhausted]],
   ]),
   "timeout": separates(({ timeoutMs }) => timeoutMs),
+  "idleTimeout": separates(({ idleTimeoutMs }) => idleTimeoutMs),
   "sla": separates(({ sla }) => [sla.startWithinMs, sla.finishWithinMs, sla.succeedWithinMs]),
   "delivery": separates(({ delivery, hasOwnDelivery }) => [delivery, hasOwnDelivery]),
   "retention": separates(({ retention }) => [retention.completedMs, retention.failedMs]),

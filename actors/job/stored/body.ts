@@ -22,6 +22,7 @@ const WHAT = "job body";
  * s start within ms · z finish within ms · o at most once · g tags · k retention [completed, failed] ms ·
  * c concurrency key · x trace id · f fingerprint · e schedule · d first run after its nominal time, ms ·
  * w who is told of its end · l flow · a outcomes of its parents there · v succeed within ms · D cancel after ms ·
+ * I idle timeout ms ·
  * i span of its submission · u expires after ms · h expires at, ms · b job that submitted it ·
  * L limits of the key that asked for it [waiting jobs, handlers] · O its list is open [ids of its items, lines, bytes].
  * E retry.exhausted: 1 hold, 0 fail.
@@ -32,7 +33,7 @@ const WHAT = "job body";
  * q it keeps its place · V the variant of an item ·
  * F the handlers whose failures it follows · A it is an attached call · P it follows a priority. Not to be used again: M, T.
  */
-const KNOWN = new Set("nqprytszogkcxfedwlaviuhbmjLODE_");
+const KNOWN = new Set("nqprytszogkcxfedwlaviuhbmjLIODE_");
 /**
  * a attempts · b base ms · f factor · m max ms · j jitter · x fixed · o on · n not on · h not the job's own.
  * An empty one is the default, as the job's own.
@@ -51,6 +52,7 @@ export function encodeBody(spec: JobSpec, createdAtMs: number): string {
   if (retry !== RETRY_DEFAULT) options.y = encodeRetry(retry);
   if (spec.exhausted !== undefined) options.E = spec.exhausted === "hold" ? 1 : 0;
   if (spec.timeoutMs !== null) options.t = spec.timeoutMs;
+  if (spec.idleTimeoutMs !== undefined) options.I = spec.idleTimeoutMs;
   if (sla.startWithinMs !== null) options.s = sla.startWithinMs;
   if (sla.finishWithinMs !== null) options.z = sla.finishWithinMs;
   if (spec.delivery === "at-most-once") options.o = 1;
@@ -141,6 +143,7 @@ export function decodeBody(text: string, createdAtMs: number): JobSpec {
     fingerprint: fields.text("f", null),
   };
   if (fields.raw("E") !== undefined) spec.exhausted = fields.number("E", 0) === 1 ? "hold" : "fail";
+  if (fields.raw("I") !== undefined) spec.idleTimeoutMs = fields.number("I", 0);
   if (scheduleId !== undefined) spec.scheduleId = scheduleId;
   if (lateMs !== undefined) spec.nominalAtMs = runAtMs - lateMs;
   if (observer !== undefined) spec.observer = observer as ActorId;

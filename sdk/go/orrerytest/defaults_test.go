@@ -3,8 +3,10 @@ package orrerytest
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"orrery"
@@ -24,9 +26,38 @@ func TestTheDefaultTimeoutIsNamed(t *testing.T) {
 		<-ctx.Done()
 		return 0, ctx.Err()
 	})
-	err := Run(t, hangs, 1, &Options{Timeout: 10 * time.Millisecond}).Err
-	equal(t, errors.Is(err, orrery.ErrTimeout), true)
-	equal(t, strings.Contains(err.Error(), "default Timeout"), true)
+	for _, options := range []*Options{{Timeout: 10 * time.Millisecond}, {IdleTimeout: 10 * time.Millisecond}} {
+		err := Run(t, hangs, 1, options).Err
+		equal(t, errors.Is(err, orrery.ErrTimeout), true)
+		equal(t, strings.Contains(err.Error(), "default Timeout"), true)
+	}
+}
+
+func TestProgressBeginsTheIdleTimeoutAnew(t *testing.T) {
+	reports := []func(context.Context, int){
+		func(ctx context.Context, _ int) { orrery.Progress(ctx, 1) },
+		func(ctx context.Context, page int) { orrery.Checkpoint(ctx, page) },
+		func(ctx context.Context, page int) {
+			orrery.Step(ctx, fmt.Sprint(page), func(context.Context) (int, error) { return 0, nil })
+		},
+	}
+	for _, report := range reports {
+		synctest.Test(t, func(t *testing.T) {
+			var ran time.Duration
+			export := orrery.JobType[int, int]{Name: "export", IdleTimeout: 3 * time.Second}.Handle(func(ctx context.Context, _ int) (int, error) {
+				began := time.Now()
+				for page := range 5 {
+					time.Sleep(2 * time.Second)
+					report(ctx, page)
+				}
+				<-ctx.Done()
+				ran = time.Since(began)
+				return 0, ctx.Err()
+			})
+			equal(t, errors.Is(Run(t, export, 1, nil).Err, orrery.ErrTimeout), true)
+			equal(t, ran.Truncate(time.Second), 13*time.Second)
+		})
+	}
 }
 
 func TestTheLogNamesAStepWhoseTimeoutExceedsItsAttempts(t *testing.T) {
@@ -36,7 +67,7 @@ func TestTheLogNamesAStepWhoseTimeoutExceedsItsAttempts(t *testing.T) {
 			orrery.StepWith(ctx, "one", step, options)
 			return orrery.StepWith(ctx, "two", step, options)
 		})
-		logs := Run(t, long, 1, &Options{Defaults: "0.10"}).Logs
+		logs := Run(t, long, 1, &Options{Timeout: 10 * time.Minute}).Logs
 		equal(t, strings.Count(strings.Join(logs, "\n"), "ends it sooner"), lines)
 	}
 }

@@ -31,11 +31,12 @@ type Options struct {
 	ConcurrencyKey string
 
 	// These are as in orrery.WorkerOptions.
-	Defaults   string
-	Strict     bool
-	NotStrict  bool
-	Timeout    time.Duration
-	Middleware func(ctx context.Context, next func(context.Context) error) error
+	Defaults    string
+	Strict      bool
+	NotStrict   bool
+	Timeout     time.Duration
+	IdleTimeout time.Duration
+	Middleware  func(ctx context.Context, next func(context.Context) error) error
 }
 
 // Outcome is what an attempt has done.
@@ -67,13 +68,14 @@ func Run(t testing.TB, handler orrery.Handler, payload any, options *Options) Ou
 	check(t, err)
 	var failure atomic.Pointer[error] // a handler that ignores its timeout may return at any time
 	worker, err := orrery.NewWorker(clientOf(t, node.answer), orrery.WorkerOptions{
-		Handlers:  []orrery.Handler{handler},
-		Defaults:  o.Defaults,
-		NotStrict: o.NotStrict,
-		Timeout:   o.Timeout,
-		Lease:     time.Hour, // for breakpoints
-		Logger:    slog.New(slog.DiscardHandler),
-		OnFailed:  func(_ context.Context, err error) { failure.Store(&err) },
+		Handlers:    []orrery.Handler{handler},
+		Defaults:    o.Defaults,
+		NotStrict:   o.NotStrict,
+		Timeout:     o.Timeout,
+		IdleTimeout: o.IdleTimeout,
+		Lease:       time.Hour, // for breakpoints
+		Logger:      slog.New(slog.DiscardHandler),
+		OnFailed:    func(_ context.Context, err error) { failure.Store(&err) },
 		Middleware: func(ctx context.Context, next func(context.Context) error) (err error) {
 			defer func() { failure.CompareAndSwap(nil, &err) }() // no listener gets a postponement
 			if o.Middleware == nil {
@@ -104,8 +106,8 @@ func Run(t testing.TB, handler orrery.Handler, payload any, options *Options) Ou
 
 // withTimeoutAdvice names the option behind a time-out, as a node does, because the handler's code may not mention it.
 func withTimeoutAdvice(err error, failure report, o Options) error {
-	if failure.Kind == "timeout" && (o.Timeout > 0 || o.Defaults != "" && o.Timeout == 0) {
-		return fmt.Errorf("%w. Handlers have a default Timeout here (docs/context.md#timeouts), unless they set their own, or NoTimeout", err)
+	if failure.Kind == "timeout" && (o.Timeout > 0 || o.IdleTimeout > 0 || o.Defaults != "") {
+		return fmt.Errorf("%w. Handlers have a default Timeout or IdleTimeout here (docs/context.md#timeouts), unless they set their own, or NoTimeout", err)
 	}
 	return err
 }

@@ -24,12 +24,13 @@ def timeouts_of(**options: Any) -> list[str | None]:
 
 
 def test_a_worker_declares_the_default_timeout(monkeypatch: pytest.MonkeyPatch) -> None:
-    assert timeouts_of(defaults="0.10") == ["600000ms", "1h", None]
-    assert timeouts_of(defaults="0.10", timeout="1s") == ["1000ms", "1h", None]
-    assert timeouts_of(defaults="0.10", timeout="none") == [None, "1h", None]
+    assert timeouts_of(timeout="1s") == ["1000ms", "1h", None]
+    assert timeouts_of(timeout="none") == timeouts_of(defaults="0.10") == [None, "1h", None]
+    with pytest.raises(ValueError, match=r"write idle_timeout='1s' instead.* keep timeout='1s'"):
+        timeouts_of(defaults="0.10", timeout="1s")
     # The worker of `orrery.celery` passes no `defaults`, and its tasks must get no timeout.
     monkeypatch.setenv("ORRERY_DEFAULTS", "0.10")
-    assert timeouts_of() == [None, "1h", None]
+    assert "idle" not in str(orrery.Worker([hangs])._description["sdk"])
 
 
 @pytest.mark.parametrize("name", ["latest", "", "0.8", "0.9", ["0.10"]])

@@ -145,7 +145,7 @@ def test_a_refusal_by_a_late_node_ends_the_command(
 @pytest.mark.parametrize(("timeout", "declared"), [("90s", "90000ms"), ("none", None)])
 def test_the_flag_timeout_is_the_default_of_handlers(timeout: str, declared: str | None) -> None:
     add_worker_arguments(parser := argparse.ArgumentParser())
-    flags = parser.parse_args(["--defaults", "0.10", "--timeout", timeout])
+    flags = parser.parse_args(["--timeout", timeout])
     description: Any = orrery.Worker([idle], **worker_options(flags))._description
     assert description["handlers"][0].get("timeout") == declared
 
@@ -211,6 +211,6 @@ def test_a_default_client_beside_a_worker_with_another_url_is_announced(
 @pytest.mark.parametrize("is_declined", [False, True])
 def test_a_flag_can_decline_an_option_of_the_defaults(is_declined: bool) -> None:
     add_worker_arguments(parser := argparse.ArgumentParser())
-    flags = ["--defaults", "0.10", *["--no-steps-restart-timeout"] * is_declined]
+    flags = ["--defaults", "0.10", *["--idle-timeout", "none"] * is_declined]
     worker = orrery.Worker([idle], **worker_options(parser.parse_args(flags)))
-    assert ("timeout/steps" in str(worker._description["sdk"])) is not is_declined
+    assert (" idle/600000" in str(worker._description["sdk"])) is not is_declined

@@ -2338,6 +2338,11 @@ export interface components {
                 readonly valuesHidden?: true;
             };
             readonly timeout: number | null;
+            /**
+             * Format: int64
+             * @description Milliseconds.
+             */
+            readonly idleTimeout?: number;
             readonly retention: {
                 /**
                  * Format: int64
@@ -2610,6 +2615,11 @@ export interface components {
              * @description Milliseconds.
              */
             readonly timeout?: number;
+            /**
+             * Format: int64
+             * @description Milliseconds.
+             */
+            readonly idleTimeout?: number;
             readonly retention: {
                 /**
                  * Format: int64
@@ -2680,6 +2690,8 @@ export interface components {
             readonly retry?: components["schemas"]["RetryRequest"];
             /** @description Timeout per attempt. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 604800000 ms. */
             readonly timeout?: number | string;
+            /** @description End an attempt that has stored no step, checkpoint, cursor or progress for this long. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 604800000 ms. */
+            readonly idleTimeout?: number | string;
             /** @description Cancel the job if it has not started by then: a time, or a duration from when it is due. Once started, it is retried as usual. */
             readonly expires?: number | string;
             /** @description Deadlines for the job to start, finish (in any state) and succeed, measured from when it is due. A missed deadline is recorded immediately and raises an alert. Only `cancelAfter` stops the job. */
@@ -3841,6 +3853,8 @@ export interface components {
             readonly retry?: components["schemas"]["RetryRequest"];
             /** @description Timeout per attempt. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 604800000 ms. */
             readonly timeout?: number | string;
+            /** @description End an attempt that has stored no step, checkpoint, cursor or progress for this long. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 604800000 ms. */
+            readonly idleTimeout?: number | string;
             /** @description Cancel the job if it has not started by then: a time, or a duration from when it is due. Once started, it is retried as usual. */
             readonly expires?: number | string;
             /** @description Deadlines for the job to start, finish (in any state) and succeed, measured from when it is due. A missed deadline is recorded immediately and raises an alert. Only `cancelAfter` stops the job. */
@@ -4207,6 +4221,8 @@ export interface components {
             readonly retry?: components["schemas"]["RetryRequest"];
             /** @description Timeout per attempt. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 604800000 ms. */
             readonly timeout?: number | string;
+            /** @description End an attempt that has stored no step, checkpoint, cursor or progress for this long. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 604800000 ms. */
+            readonly idleTimeout?: number | string;
             /** @description Cancel the job if it has not started by then: a time, or a duration from when it is due. Once started, it is retried as usual. */
             readonly expires?: number | string;
             /** @description Deadlines for the job to start, finish (in any state) and succeed, measured from when it is due. A missed deadline is recorded immediately and raises an alert. Only `cancelAfter` stops the job. */
@@ -5041,6 +5057,7 @@ export interface components {
                 readonly kind: "builtin" | "module";
                 /** @enum {string} */
                 readonly isolation: "inline" | "worker";
+                readonly idleTimeout?: number;
                 readonly timeout: number | null;
                 readonly file: string | null;
                 /** @description The queue that it declares for its jobs */
@@ -5122,6 +5139,7 @@ export interface components {
                 readonly fence: number;
                 readonly scheduledForMs: number;
                 readonly timeoutMs?: number;
+                readonly idleTimeoutMs?: number;
                 readonly cancelInMs?: number;
                 /** @constant */
                 readonly mayRestartTimeout?: true;
@@ -5309,6 +5327,8 @@ export interface components {
                 readonly retry?: components["schemas"]["RetryRequest"];
                 /** @description Timeout per attempt. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 604800000 ms. */
                 readonly timeout?: number | string;
+                /** @description End an attempt that has stored no step, checkpoint, cursor or progress for this long. ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 1 ms to 604800000 ms. */
+                readonly idleTimeout?: number | string;
                 /** @description Cancel the job if it has not started by then: a time, or a duration from when it is due. Once started, it is retried as usual. */
                 readonly expires?: number | string;
                 /** @description Deadlines for the job to start, finish (in any state) and succeed, measured from when it is due. A missed deadline is recorded immediately and raises an alert. Only `cancelAfter` stops the job. */
@@ -5731,6 +5751,7 @@ export interface components {
                 /** @description As in a job, with durations in ms. */
                 readonly retry?: unknown;
                 readonly timeoutMs?: number;
+                readonly idleTimeoutMs?: number;
                 readonly graceMs?: number;
                 /** @description The other options that it declares for its jobs. */
                 readonly options?: {
@@ -5843,6 +5864,7 @@ export interface components {
                 readonly fence: number;
                 readonly scheduledForMs: number;
                 readonly timeoutMs?: number;
+                readonly idleTimeoutMs?: number;
                 readonly cancelInMs?: number;
                 /** @constant */
                 readonly mayRestartTimeout?: true;

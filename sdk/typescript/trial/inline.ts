@@ -32,7 +32,7 @@ export async function replayInline(
       around,
       // What middleware throws after an attempt's end has no effect on its job.
       ended: (outcome) => void chain.end(outcome)?.catch(() => {}),
-      timeoutMs: order.timeoutMs,
+      limits: { timeoutMs: order.timeoutMs },
       graceMs: 0,
       bigint: definition.bigint,
     });

@@ -7,6 +7,7 @@
  * Invariant: worker.A1. An attempt with a refused submission does not complete.
  * @module
  */
+import { limitsOf } from "../../../actors/job/attempt/time_limits.ts";
 import { createHash } from "node:crypto";
 import {
   type JobRequestCall,
@@ -113,7 +114,7 @@ export class Attempts {
 
   /** Calls the attempt's handler now. */
   start(attempt: Attempt): void {
-    const { name, timeoutMs = null } = attempt;
+    const { name, timeoutMs = null, idleTimeoutMs } = attempt;
     const { settings, events } = this.#parts;
     const { call } = this.#hold(attempt);
     const handler = settings.handlers.get(name);
@@ -132,8 +133,7 @@ export class Attempts {
         if (finishing !== undefined) events.follow(finishing, "its middleware", attempt);
         events.left(call);
       },
-      timeoutMs,
-      stepsRestartTimeout: attempt.mayRestartTimeout && handler?.description.hasDefaultTimeout,
+      limits: limitsOf({ timeoutMs, idleTimeoutMs }, handler?.description),
       graceMs: handler?.description.graceMs ?? undefined,
       bigint: (handler?.definition ?? settings).bigint,
       unwind: handler?.definition.unwind,

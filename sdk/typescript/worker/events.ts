@@ -7,7 +7,6 @@
  * that are known to be stored; `released` tells of no end. No listener's error reaches the worker.
  * @module
  */
-import { defaultTimeoutAdvice } from "../../../actors/job/attempt/default_advice.ts";
 import {
   type ErrorReport,
   REPLAY_MISMATCH,
@@ -60,7 +59,7 @@ export class Events {
   /** `end` is what was reported of the call. */
   ended(call: HandlerCall, end: End, verdict: Verdict): void {
     const { attempt, begun, ending } = call;
-    const report = verdict.error ?? failureIn(end, attempt, this.#settings);
+    const report = verdict.error ?? (end.kind === "failed" ? end.error : call.timeout);
     if (begun === undefined) return;
     if (end.kind === "interrupted") {
       this.#settings.log(
@@ -214,20 +213,6 @@ export class Events {
 
 function jobOf({ jobId, name }: Attempt): string {
   return `job ${jobId} (${name})`;
-}
-
-function failureIn(
-  end: End,
-  { name, timeoutMs }: Attempt,
-  settings: Settings,
-): ErrorReport | undefined {
-  if (end.kind === "failed") return end.error;
-  if (end.kind !== "timeout") return undefined;
-  const description = settings.handlers.get(name)?.description;
-  const isDefault = description?.hasDefaultTimeout && description.timeoutMs === timeoutMs;
-  const advice = isDefault ? defaultTimeoutAdvice(settings) : "";
-  const message = `the attempt exceeded its timeout of ${timeoutMs} ms${advice}`;
-  return { name: "TimeoutError", message };
 }
 
 /** For a verdict without a `state`. */

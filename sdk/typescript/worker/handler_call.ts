@@ -5,6 +5,7 @@
 import { AsyncResource } from "node:async_hooks";
 import type { HandlerContext } from "../../../handler/define.ts";
 import type { AttemptOutcome } from "../../../actors/job/attempt/attempt.ts";
+import type { ErrorReport } from "../../../actors/job/attempt/error.ts";
 import { MiddlewareChain } from "../../../handler/attempt/middleware_chain.ts";
 import type { Ending } from "../../../handler/inline_runner.ts";
 import type { Attempt } from "./protocol.ts";
@@ -18,6 +19,8 @@ export class HandlerCall {
     | { readonly ctx: HandlerContext; readonly payload: unknown; context: AsyncResource }
     | undefined;
   ending: Ending | undefined;
+  /** Set if it has timed out. */
+  timeout: ErrorReport | undefined;
   /** It was told to stop because its job's `sla.cancelAfter` has run out. */
   isPastDeadline = false;
   /** Set if the application traces its handler. */
@@ -48,6 +51,7 @@ export class HandlerCall {
   /** The attempt has ended. Returns a promise while its middleware has yet to finish. */
   end(outcome: AttemptOutcome, ending: Ending): Promise<unknown> | undefined {
     this.ending = ending;
+    if (outcome.kind === "timeout") this.timeout = outcome.error;
     return this.#chain?.end(outcome);
   }
 }

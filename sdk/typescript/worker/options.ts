@@ -38,12 +38,12 @@ export interface WorkerOptions {
   readonly onRefused?: ((error: Error) => unknown) | undefined;
   /** Runs around each attempt; the first is the outermost. */
   readonly middleware?: readonly Middleware[] | undefined;
-  /** Stands for `timeout: "10m"` and `stepsRestartTimeout: true`, unless you set them. */
+  /** Stands for `idleTimeout: "10m"`, unless you set that. It is refused beside `timeout`. */
   readonly defaults?: "0.10" | undefined;
   /** The timeout of its handlers that don't set one, or `"none"`. */
   readonly timeout?: DurationLike | undefined;
-  /** Each stored step restarts that timeout, so that it ends only the attempts that hang. */
-  readonly stepsRestartTimeout?: boolean | undefined;
+  /** Ends an attempt that has stored no progress for this long, unless its handler or job sets one of the two timeouts. */
+  readonly idleTimeout?: DurationLike | undefined;
   /** Has no effect: late results that may be incomplete are always dropped. */
   readonly dropLateResults?: boolean | undefined;
   /** Has no effect: every handler is strict. */

@@ -32,6 +32,7 @@ export interface DeclaredHandler extends DefaultOptions {
   readonly schedule: object | undefined;
   readonly retry: HandlerRetry | undefined;
   readonly timeout: number | undefined;
+  readonly idleTimeout: number | undefined;
   readonly grace: number | undefined;
 }
 
@@ -65,7 +66,8 @@ export interface Attempt {
   readonly fence: number;
   readonly scheduledForMs: number;
   readonly timeoutMs?: number;
-  readonly mayRestartTimeout?: true;
+  /** Only the job's own. */
+  readonly idleTimeoutMs?: number;
   readonly cancelInMs?: number;
   readonly checkpoint?: string;
   readonly checkpointFinal?: true;

@@ -17,7 +17,6 @@ import { performance } from "node:perf_hooks";
 import process from "node:process";
 import { setImmediate } from "node:timers";
 import { REVISION } from "../../../actors/job/attempt/waits.ts";
-import { STEPS_RESTART_MARK } from "../../../runtime/defaults.ts";
 import type { Timer } from "../../../runtime/clock.ts";
 import { VERSION } from "../../../runtime/version.ts";
 import { PREVIOUS_RELEASE } from "../../../runtime/version_order.ts";
@@ -32,7 +31,7 @@ import { Heartbeats } from "./heartbeats.ts";
 import { hasTransfer, Holdings } from "./holdings.ts";
 import { type LaneName, Outbox } from "./outbox.ts";
 import { type Answer, type Attempt, POLL_ATTEMPTS_MAX, type Verdict } from "./protocol.ts";
-import { declarationOf, type Settings } from "./settings.ts";
+import { declarationOf, idleMarkOf, type Settings } from "./settings.ts";
 import { findSentryTracer } from "./spans.ts";
 import { watchRejections } from "./stray_rejections.ts";
 import { ANSWER_MS } from "./time_limits.ts";
@@ -453,7 +452,7 @@ function introductionOf(
     sdk: [
       `orrery-js/${VERSION}`,
       defaults && `defaults/${defaults}`,
-      settings.stepsRestartTimeout && STEPS_RESTART_MARK,
+      idleMarkOf(settings),
       library,
     ].filter(Boolean).join(" ").trimEnd(),
   };

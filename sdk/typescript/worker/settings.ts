@@ -23,11 +23,15 @@ import type { GivenOptions, WorkerOptions } from "./options.ts";
 import { type DeclaredHandler, HELD_MAX } from "./protocol.ts";
 import {
   DEFAULTS,
-  DEFAULTS_OPTIONS,
+  DEFAULTS_IDLE_TIMEOUT,
   defaultsRule,
+  type HandlerDefaults,
+  IDLE_MARK,
   LATE_RESULTS_RULE,
   NO_TIMEOUT,
+  PARTLY_IDLE_MARK,
   STRICT_RULE,
+  timeoutBesideDefaultsRule,
 } from "../../../runtime/defaults.ts";
 
 const CONCURRENCY_DEFAULT = 10;
@@ -54,7 +58,7 @@ const OPTIONS: readonly (keyof WorkerOptions)[] = [
   "onRefused",
   "defaults",
   "timeout",
-  "stepsRestartTimeout",
+  "idleTimeout",
   "dropLateResults",
 ];
 
@@ -81,7 +85,7 @@ export interface Settings {
   readonly onReconnect: () => unknown;
   readonly onRefused: (error: Error) => unknown;
   readonly defaults: WorkerOptions["defaults"];
-  readonly stepsRestartTimeout: boolean;
+  readonly idleTimeoutMs: number | null;
   readonly middleware: readonly Middleware[];
   /** Neither throws. `warn` is for the worker's own problems. */
   readonly log: (level: "warn" | "error", message: string) => void;
@@ -91,6 +95,10 @@ export interface Settings {
 /** Throws a `TypeError` that says what is wrong. */
 export function settingsOf<Use>(options: GivenOptions<Use>): Settings {
   const { url, key, queues, name, defaults, concurrency = CONCURRENCY_DEFAULT } = options;
+  check(
+    !("stepsRestartTimeout" in options),
+    "`stepsRestartTimeout` is gone. If it was true, write idleTimeout in place of timeout (see docs/upgrades.md)",
+  );
   const problem = optionsProblem(options, OPTIONS);
   if (problem !== undefined) fail(problem);
   const refusal = compatRefusal();
@@ -106,13 +114,19 @@ export function settingsOf<Use>(options: GivenOptions<Use>): Settings {
     "`key` must be text without line breaks or other special characters",
   );
   checkConcurrency(concurrency, "createWorker");
-  const table = defaults === DEFAULTS ? DEFAULTS_OPTIONS : undefined;
-  check(defaults === undefined || table !== undefined, `\`defaults\` ${defaultsRule(defaults)}`);
-  const { strict = true, timeout = table?.timeout ?? NO_TIMEOUT } = options;
-  check(isTimeout(timeout), '`timeout` must be a duration above zero, such as "10m", or "none"');
+  check(defaults === undefined || defaults === DEFAULTS, `\`defaults\` ${defaultsRule(defaults)}`);
+  const { strict = true, timeout = NO_TIMEOUT } = options;
+  const { idleTimeout = defaults === undefined ? NO_TIMEOUT : DEFAULTS_IDLE_TIMEOUT } = options;
+  for (const [option, value] of Object.entries({ timeout, idleTimeout })) {
+    check(
+      isTimeout(value),
+      `\`${option}\` must be a duration above zero, such as "10m", or "none"`,
+    );
+  }
+  if (defaults !== undefined && options.timeout !== undefined) {
+    fail(`\`timeout\` ${timeoutBesideDefaultsRule(timeout)}`);
+  }
   check(strict === true, `\`strict\` ${STRICT_RULE}`);
-  const { stepsRestartTimeout = table?.stepsRestartTimeout ?? false } = options;
-  check(typeof stepsRestartTimeout === "boolean", "`stepsRestartTimeout` must be true or false");
   const { dropLateResults = true } = options;
   check(dropLateResults === true, `\`dropLateResults\` ${LATE_RESULTS_RULE}`);
   const { library, onReconnect = () => {} } = options;
@@ -162,14 +176,17 @@ export function settingsOf<Use>(options: GivenOptions<Use>): Settings {
     Array.isArray(options.handlers) && (options.handlers.length > 0 || fallback !== undefined),
     "`handlers` must be a list of at least one handler from defineJob",
   );
-  for (const warning of unitWarnings("timeout", timeout, TIMEOUT_UNIT)) warn(warning);
-  if (fallback !== undefined && (options.timeout ?? NO_TIMEOUT) !== NO_TIMEOUT) {
+  for (const option of ["timeout", "idleTimeout"] as const) {
+    for (const warning of unitWarnings(option, options[option], TIMEOUT_UNIT)) warn(warning);
+    if (fallback === undefined || (options[option] ?? NO_TIMEOUT) === NO_TIMEOUT) continue;
     warn(
-      "`timeout` doesn't apply to the jobs of `fallback`, which can run for ever: " +
-        "submit those with a `timeout`, and move the worker's into its handlers",
+      `\`${option}\` doesn't apply to the jobs of \`fallback\`, which can run for ever: ` +
+        `submit those with a \`timeout\`, and move the worker's into its handlers`,
     );
   }
-  const handlers = handlersOf(options.handlers, parseDuration(timeout) ?? null, warn);
+  const idleTimeoutMs = parseDuration(idleTimeout) ?? null;
+  const limits = { timeoutMs: parseDuration(timeout) ?? null, idleTimeoutMs };
+  const handlers = handlersOf(options.handlers, limits, warn);
   return {
     urls,
     key: key || undefined,
@@ -184,7 +201,7 @@ export function settingsOf<Use>(options: GivenOptions<Use>): Settings {
     onReconnect,
     onRefused,
     defaults,
-    stepsRestartTimeout,
+    idleTimeoutMs,
     middleware,
     log,
     warn,
@@ -215,14 +232,24 @@ export function declarationOf({ definition, description }: Handler): DeclaredHan
     schedule: schedule && scheduleAsJson(schedule),
     retry: retry ?? undefined,
     timeout: timeoutMs ?? undefined,
+    idleTimeout: description.hasDefaultIdleTimeout ? undefined : description.idleTimeoutMs,
     grace: graceMs ?? undefined,
     ...options,
   };
 }
 
+/** The word for the worker's `sdk` that tells the nodes of its `idleTimeout`. */
+export function idleMarkOf({ idleTimeoutMs, handlers }: Settings): string | undefined {
+  if (idleTimeoutMs === null) return undefined;
+  const isDeclined = [...handlers.values()].some(({ description: one }) =>
+    (one.timeoutMs ?? one.idleTimeoutMs) === undefined
+  );
+  return (isDeclined ? PARTLY_IDLE_MARK : IDLE_MARK) + idleTimeoutMs;
+}
+
 function handlersOf(
   definitions: readonly AnyJob[],
-  timeoutMs: number | null,
+  defaults: HandlerDefaults,
   warn: Settings["warn"],
 ): Map<string, Handler> {
   const handlers = new Map<string, Handler>();
@@ -232,7 +259,7 @@ function handlersOf(
       `handlers[${at}] must be a handler from defineJob, but is of type ${typeof definition}`,
     );
     const { run, ...fields } = definition;
-    const described = describe({ exportType: "object", runType: typeof run, fields }, timeoutMs);
+    const described = describe({ exportType: "object", runType: typeof run, fields }, defaults);
     const which = typeof fields.name === "string" ? `handler "${fields.name}"` : `handlers[${at}]`;
     if (described.kind === "problems") fail(`${which}: ${described.problems.join("; ")}`);
     const { description } = described;

@@ -16,6 +16,7 @@ const FAULTS_MAX = 3;
 const OPTIONS: readonly Json[] = [
   { priority: 2 },
   { timeout: "2d" },
+  { idleTimeout: "2d" },
   { maxPostponements: 2 },
   { expires: "2d" },
   { sla: { startWithin: "2d", finishWithin: "3d", succeedWithin: "3d" } },

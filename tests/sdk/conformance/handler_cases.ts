@@ -243,6 +243,30 @@ export const HANDLER_TIMEOUT_CASES: Record<
     assert.deepEqual(outcomes(await scene.ends(id, "failed")), ["timeout"]);
   },
 
+  async "progress: an idle timeout stops only a handler that stores nothing"(scene, worker) {
+    const pause: Action = { op: "sleep", ms: 1_000 };
+    const reports: Action[] = [
+      { op: "progress", percent: 1 },
+      step("page", pause, { op: "cursor", value: 1 }, pause),
+      { op: "checkpoint", value: 1 },
+    ];
+    const work = reports.flatMap((report) => [pause, report]);
+    const id = await scene.script([...work, say("worked"), UNTIL_STOPPED], {
+      idleTimeout: "3s",
+      retry: { attempts: 1 },
+    });
+    await worker.says(id, "worked");
+    await worker.says(id, "stopped");
+    assert.match((await scene.ends(id, "failed")).error!.message, /idleTimeout of 3000 ms/);
+  },
+
+  async "progress: a failure or a timeout no longer counts once its step has succeeded"(scene) {
+    const ends: Action[] = [FAIL, UNTIL_STOPPED, FAIL];
+    const steps = ends.map((end, at) => step(`step ${at}`, { ...end, attempt: at + 1 }));
+    const id = await scene.script(steps, { timeout: "3s", retry: { attempts: 2, base: 0 } });
+    assert.deepEqual(outcomes(await scene.ends(id)), ["error", "timeout", "error", "ok"]);
+  },
+
   async "a timeout that the rule `on` leaves out is explained in the job's log"(scene) {
     const id = await scene.script([UNTIL_STOPPED], { timeout: "2s", retry: { on: ["OSError"] } });
     assert.deepEqual(outcomes(await scene.ends(id, "failed")), ["timeout"]);

@@ -26,16 +26,17 @@ export const REFUSAL_CASES: Record<string, (scene: Scene) => Promise<void>> = {
 
   async "refusal: a worker takes the defaults 0.10, for their timeout, and no others"(scene) {
     await assertRefused(scene.launch({ defaults: "0.9" }), /defaults.*0\.10/i);
-    const timeouts = [];
+    const words = [];
     for (const defaults of ["0.10", undefined]) {
       const balancer = await scene.balancer();
       await scene.worker({ url: balancer.url, defaults });
       const { body } = balancer.seen.find(({ path }) => path === "/work")!;
-      const handlers: { name: string; timeout?: unknown }[] = JSON.parse(body).worker.handlers;
-      timeouts.push(handlers.find(({ name }) => name === scene.name("script"))!.timeout);
+      const { sdk, handlers } = JSON.parse(body).worker;
+      // Nodes of the previous release refuse that field.
+      assert.ok(handlers.every((one: object) => !("idleTimeout" in one)));
+      words.push(/ idle(?:-partly)?\/(\d+)/.exec(sdk)?.[1]);
     }
-    assert.match(`${timeouts[0]}`, /^(10m|600000(ms)?)$/);
-    assert.equal(timeouts[1], undefined);
+    assert.deepEqual(words, ["600000", undefined]);
   },
 
   async "refusal: a worker runs no attempt of a node with a lower revision, or none"(scene) {

@@ -49,7 +49,7 @@ begin
     if not submit_is_duration(value) then
       perform submit_refuse(path, 'must be a duration from 0 to ten years: ms as a number, or text like "30s"');
     end if;
-  elsif path = 'sla.cancelAfter' then
+  elsif path in ('sla.cancelAfter', 'idleTimeout') then
     if not submit_is_duration(value) or value #>> '{}' !~ '[1-9]' then
       perform submit_refuse(path, 'must be a duration from 1 ms to ten years: ms as a number, or text like "30s"');
     end if;

@@ -51,11 +51,11 @@ _OPTIONS: dict[str, dict[str, Any]] = {
         "metavar": "DURATION",
         "help": "of handlers that set none (default: none, which is no limit)",
     },
-    "defaults": {"metavar": "NAME", "help": "0.10: a default timeout of 10m, which steps restart"},
+    "defaults": {"metavar": "NAME", "help": "0.10: stands for --idle-timeout 10m"},
     "strict": {"action": "store_const", "const": True, "help": "has no effect"},
-    "steps_restart_timeout": {
-        "action": argparse.BooleanOptionalAction,
-        "help": "each stored step restarts the default timeout",
+    "idle_timeout": {
+        "metavar": "DURATION",
+        "help": "ends attempts without progress, if they have no timeout of their own",
     },
     "drop_late_results": {"action": "store_const", "const": True, "help": "has no effect"},
     "timezone": {"metavar": "ZONE", "help": "of schedules that name none (default: UTC)"},

@@ -13,9 +13,11 @@ JobState = Literal[
 _OPTIONS = (
     *("queue", "priority", "keepPlace", "retry", "timeout", "expires", "sla", "delivery", "tags"),
     *("retention", "concurrencyKey", "keyInherited", "metadata", "maxPostponements", "collect"),
+    "idleTimeout",
 )
 _DEADLINES = ("startWithin", "finishWithin", "succeedWithin", "cancelAfter")
-_DURATIONS = ("timeout", "expires", "base", "max", "completed", "failed", *_DEADLINES)
+_TIMEOUTS = ("timeout", "idleTimeout")
+_DURATIONS = (*_TIMEOUTS, "expires", "base", "max", "completed", "failed", *_DEADLINES)
 
 _Value = TypeVar("_Value")
 

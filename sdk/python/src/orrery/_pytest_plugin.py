@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
-    parser.addini("orrery_defaults", "0.10 gives Orrery's test nodes a default timeout of 10m")
+    parser.addini("orrery_defaults", "0.10 gives Orrery's test nodes an idle timeout of 10m")
 
 
 @pytest.fixture

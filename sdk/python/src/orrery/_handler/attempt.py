@@ -83,7 +83,10 @@ class Attempt:
         self.is_trial = "isTrial" in data
         """It only replays, and stops before any new work."""
         self.began_at = time.monotonic()
-        """Its timeout counts from then. With `steps_restart_timeout`, each step moves it on."""
+        self.progressed_at = self.began_at
+        """Its idle timeout counts from then."""
+        self.has_idled = False
+        """It has timed out for that limit."""
         self.handler = handler
         self.hooks = hooks if handler._hooks is None else hooks.plus(handler._hooks)
         self.data = with_list(handler, data)
@@ -204,8 +207,14 @@ class Attempt:
 
     @property
     def seconds_left(self) -> float:
-        """Until its timeout."""
-        return float(self.began_at + self.data.get("timeoutMs", math.inf) / 1000 - time.monotonic())
+        """Until its timeout or its idle timeout."""
+        return self.time_at_part(1) - time.monotonic()
+
+    def time_at_part(self, part: float) -> float:
+        """When this part of one of its two limits will have passed; `inf` if it has none."""
+        whole = self.began_at + part * self.data.get("timeoutMs", math.inf) / 1000
+        idle = self.progressed_at + part * self.data.get("idleTimeoutMs", math.inf) / 1000
+        return float(min(whole, idle))
 
     @property
     def is_replaying(self) -> bool:
@@ -454,7 +463,7 @@ class Attempt:
             elif report["kind"] == "interrupted":
                 report = {**report, "begun": self.has_begun}
             elif report["kind"] == "timeout":
-                self.error = timeout_error(self.data.get("timeoutMs"), self.frames())
+                self._note_timeout()
             self.stop_report = report
             if self._steps is not None:
                 self._steps.note_stop(self.error if report["kind"] == "timeout" else None)
@@ -463,6 +472,13 @@ class Attempt:
                 self._stop_event.set()
             if self.on_stop is not None and (self.is_suspended or report["kind"] != "postponed"):
                 self.on_stop()
+
+    def _note_timeout(self) -> None:
+        ran_ms = (time.monotonic() - self.began_at) * 1000
+        is_in_time = ran_ms < self.data.get("timeoutMs", math.inf)
+        self.has_idled = is_in_time and "idleTimeoutMs" in self.data
+        limit_ms = self.data.get("idleTimeoutMs" if self.has_idled else "timeoutMs")
+        self.error = timeout_error(limit_ms, self.frames(), self.has_idled)
 
     def start_timer(self, deadline: float) -> threading.Timer:
         """Sets its deadline, for a host without a thread for timers."""
@@ -480,7 +496,9 @@ class Attempt:
 
     def reach_deadline(self) -> None:
         self.deadline = math.inf
-        if self.stop_report is None:
+        if self.stop_report is None and "idleTimeoutMs" in self.data and self.seconds_left > 0:
+            self._session.set_deadline(self, self.time_at_part(1))  # It has made progress.
+        elif self.stop_report is None:
             self.stop({"kind": "timeout"})
         else:
             if self.on_give_up is not None:
@@ -567,6 +585,7 @@ class Attempt:
         """Sends a report whose verdict nobody waits for."""
         with self.lock:
             if not (self._ended or self.is_suspended or self.is_repeating):
+                self.note_report(fields)
                 self._session.report(Report(self.token, fields))
 
     def note_status(self, text: str, is_repeated: bool) -> None:
@@ -632,13 +651,9 @@ class Attempt:
         return verdict
 
     def note_report(self, fields: Mapping[str, Any]) -> None:
-        """The result of a step may restart the default timeout. The caller holds the lock."""
-        is_result = fields["kind"] == "step" and "error" not in fields
-        may_restart = "mayRestartTimeout" in self.data and "timeoutMs" in self.data
-        is_default = "timeout" not in self.handler.declaration
-        if is_result and may_restart and is_default and self.stop_report is None:
-            self.began_at = time.monotonic()
-            self._session.set_deadline(self, self.began_at + self.seconds_left)
+        """Progress begins the idle timeout anew. The caller holds the lock."""
+        if fields["kind"] in ("step", "checkpoint", "cursor", "progress"):
+            self.progressed_at = time.monotonic()
 
     def check(self, verdict: Verdict) -> Verdict:
         if verdict["verdict"] == "stale":

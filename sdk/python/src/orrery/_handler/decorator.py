@@ -115,7 +115,7 @@ def handler(
         collect: such as `{"wait": "5m", "size": 100}`. Each submission is then one item, and the
             function gets a list of them.
         defaults: likewise `priority`, `expires`, `sla`, `tags`, `retention`, `concurrency_key`,
-            `metadata` and `max_postponements`.
+            `metadata`, `max_postponements` and `idle_timeout`.
     """
     check_strict(strict)
     declared = declared_of(

@@ -99,8 +99,8 @@ def _announce(attempt: Attempt, verdict: Verdict, wait_for: Await) -> None:
             level, message = logging.ERROR, "and is held until you retry, complete or cancel it"
         if attempt.is_mismatched and state not in ("failed", "cancelled", "unknown"):
             ended, message = "stopped", "and the job is held until its code fits its history"
-        if kind == "timeout" and "hasDefaultTimeout" in attempt.data:
-            advice = default_timeout_advice("mayRestartTimeout" in attempt.data)
+        advice = default_timeout_advice(attempt.data, attempt.has_idled)
+        if kind == "timeout" and advice:
             message += f". It has timed out{advice}"
         if state == "failed":
             tell(hooks._before_failure_log, error)

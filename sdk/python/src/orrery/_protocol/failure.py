@@ -41,13 +41,17 @@ def failure_report(error: BaseException, also: Sequence[str] = ()) -> dict[str, 
     return report
 
 
-def timeout_error(timeout_ms: int | None, frames: Iterable[FrameType]) -> TimeoutError:
+def timeout_error(
+    timeout_ms: int | None, frames: Iterable[FrameType], is_idle: bool = False
+) -> TimeoutError:
     """Its traceback shows where the handler is."""
     stack = None
     for frame in reversed(list(frames)):
         stack = TracebackType(stack, frame, frame.f_lasti, frame.f_lineno or 0)
     limit = "" if timeout_ms is None else f" of {timeout_ms / 1000:g} s"
-    error = AttemptTimeoutError(f"the attempt ran longer than its timeout{limit}")
+    idled = "has stored no step, checkpoint, cursor or progress within its idle_timeout"
+    what = idled if is_idle else "ran longer than its timeout"
+    error = AttemptTimeoutError(f"the attempt {what}{limit}")
     return error.with_traceback(stack)
 
 

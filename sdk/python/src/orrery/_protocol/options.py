@@ -149,6 +149,7 @@ class JobOptions(JobSettings, total=False):
     unique: Unique
     metadata: Metadata
     max_postponements: int
+    idle_timeout: Duration
     collect: Collect | Literal[False]
     """`False`: the payload is a whole list."""
 
@@ -173,6 +174,8 @@ class JobDefaults(TypedDict, total=False):
     concurrency_key: str
     metadata: Mapping[str, str]
     max_postponements: int
+    idle_timeout: Duration
+    """Or `"none"`, to decline that of the worker."""
 
 
 class _HasName(TypedDict):
@@ -188,7 +191,7 @@ class NewJob(_HasName, SubmitOptions, total=False):
 
 
 _DURATIONS = frozenset(
-    {"delay", "timeout", "expires", "base", "window", "wait", "max_wait", "every"}
+    {"delay", "timeout", "idle_timeout", "expires", "base", "window", "wait", "max_wait", "every"}
     | {*Sla.__annotations__, *Retention.__annotations__}
 )
 # Elsewhere, `max` is a count and `jitter` a fraction.
@@ -199,7 +202,8 @@ def camel_case(name: str) -> str:
     return re.sub(r"_([a-z])", lambda match: match[1].upper(), name) if "_" in name else name
 
 
-_DEFAULTED = (*map(camel_case, JobDefaults.__annotations__), "collect")
+# Like its timeout, a handler's idle timeout reaches a job when that starts.
+_DEFAULTED = (*map(camel_case, JobDefaults.__annotations__.keys() - {"idle_timeout"}), "collect")
 NOT_BESIDE_SIGNAL = ("delay", "runAt", "expires", "priority", "sla")
 
 

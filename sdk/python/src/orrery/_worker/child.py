@@ -114,8 +114,7 @@ class Child:
         self._send("end", fields, has_news(attempt, {}))
 
     def set_deadline(self, attempt: Attempt, deadline: float) -> None:
-        if attempt.stop_report is None:
-            return  # A step has restarted its timeout, which the worker sees from that report.
+        assert attempt.stop_report is not None  # The worker keeps the time of its timeouts.
         stack = traceback.format_tb(attempt.error.__traceback__) if attempt.error else []
         self._send_starts()
         self._send("stopping", attempt.with_rerun(attempt.stop_report), "".join(stack))

@@ -16,6 +16,7 @@ from typing import Any, NamedTuple
 
 from .._errors import JobError, OrreryError, RefusedError, UnreachableError
 from .._handler.attempt import PAST_DEADLINE, SHUTDOWN_GRACE_SECONDS_MAX, Attempt
+from .._handler.defaults import Defaults
 from .._handler.definition import Handler
 from .._handler.events import log_interruption, log_uncalled_listeners
 from .._handler.hooks import Hooks
@@ -62,6 +63,7 @@ class Session:
         endpoint: Endpoint,
         worker: Mapping[str, Any],
         handlers: Mapping[str, Handler[Any, Any]],
+        defaults: Defaults,
         hooks: Hooks,
         start_runners: Callable[[Session], Runners],
         on_refusal: Callable[[OrreryError], None],
@@ -79,11 +81,7 @@ class Session:
         self._timer_changed = threading.Condition(self.lock)
         self._forgotten = threading.Condition(self.lock)
         self._handlers = handlers
-        self._default_timeouts = {
-            one["name"]: one.get("timeout")
-            for one in worker["handlers"]
-            if "timeout" not in handlers[one["name"]].declaration
-        }
+        self._defaults = defaults
         self._hooks = hooks
         self._concurrency: int = worker["concurrency"]
         self._is_paused = is_paused
@@ -416,8 +414,7 @@ class Session:
             for data in received[:room]:
                 handler = self._handlers[data["name"]]
                 self._queue_warnings.note(handler, data)
-                if self._default_timeouts.get(handler.name) == f"{data.get('timeoutMs')}ms":
-                    data["hasDefaultTimeout"] = True
+                data |= self._defaults.limits_of(handler.declaration, data)
                 attempt = Attempt(self, handler, data, self._hooks)
                 self._held[attempt.token] = self._running[attempt.token] = attempt
                 if "cancelInMs" in data and attempt.hooks.on_failed and not self._knows_deadlines:
@@ -426,8 +423,7 @@ class Session:
                 if not may_start:
                     attempt.end_with({"kind": "interrupted", "begun": False})
                     continue
-                if "timeoutMs" in data:
-                    self.set_deadline(attempt, now + data["timeoutMs"] / 1000)
+                self.set_deadline(attempt, attempt.time_at_part(1))
                 if "cancelInMs" in data:
                     attempt.cancel_at = now + data["cancelInMs"] / 1000
                     self._time_by(attempt.cancel_at)

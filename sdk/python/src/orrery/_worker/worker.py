@@ -72,10 +72,11 @@ class Worker:
         start_method: of child processes. Default: `fork`. With `spawn`, each runs this program
             again, up to the worker's start.
         middleware: runs around each attempt, the first one outermost, and is told how it ended.
-        defaults: `"0.10"` stands for `timeout="10m"` and `steps_restart_timeout=True`.
+        defaults: `"0.10"` stands for `idle_timeout="10m"`. It is refused beside `timeout`.
         strict: has no effect, and can only be `True`: every handler is strict.
         timeout: the default of the handlers' `timeout`, or `"none"`.
-        steps_restart_timeout: each stored step restarts that default timeout.
+        idle_timeout: ends an attempt that has stored no progress for this long, unless its handler
+            or job sets one of the two timeouts.
         drop_late_results: has no effect, and can only be `True`.
         timezone: of the handlers' schedules that name none. Default: UTC.
         queues: takes jobs only from these. Default: from all that the key allows.
@@ -104,7 +105,7 @@ class Worker:
         defaults: str | None = None,
         strict: bool | None = None,
         timeout: Duration | None = None,
-        steps_restart_timeout: bool | None = None,
+        idle_timeout: Duration | None = None,
         drop_late_results: bool | None = None,
         timezone: str | None = None,
         queues: Sequence[str] | None = None,
@@ -133,11 +134,7 @@ class Worker:
         if start_method not in (None, "fork", "spawn"):
             raise ValueError(f'start_method must be "fork" or "spawn", not {start_method!r}')
         self._start_method = start_method
-        options = defaults_of(
-            defaults,
-            timeout=timeout,
-            steps_restart_timeout=steps_restart_timeout,
-        )
+        options = self._defaults = defaults_of(defaults, timeout=timeout, idle_timeout=idle_timeout)
         self._processes = processes
         self._jobs_per_process = max_jobs_per_process
         self._middleware = list(middleware)
@@ -159,7 +156,7 @@ class Worker:
             "host": socket.gethostname()[:200],
             "sdk": SDK_NAME
             + ("" if defaults is None else f" defaults/{defaults}")
-            + (" timeout/steps" if options.steps_restart_timeout else ""),
+            + options.sdk_word(one.declaration for one in self._handlers.values()),
         }
         self._description = {key: value for key, value in description.items() if value is not None}
         if url is None:
@@ -259,6 +256,7 @@ class Worker:
                 self._endpoint,
                 worker,
                 self._handlers,
+                self._defaults,
                 hooks,
                 start_runners,
                 self._break_down,

@@ -111,7 +111,7 @@ _WORKER: dict[str, Rule] = {
     "STOP_TIMEOUT": _duration,
     "DEFAULTS": defaults_rule,
     "STRICT": lambda value: None if value is True else STRICT_RULE,
-    "STEPS_RESTART_TIMEOUT": _flag,
+    "IDLE_TIMEOUT": lambda value: None if value == NO_TIMEOUT else _duration(value),
     "DROP_LATE_RESULTS": lambda value: None if value is True else LATE_RESULTS_RULE,
     "TIMEZONE": _zone,
 }

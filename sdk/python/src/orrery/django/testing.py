@@ -35,11 +35,11 @@ class TestNode(testing.TestNode):
         strict: bool | None = None,
         defaults: str | None = None,
         timeout: Duration | None = None,
-        steps_restart_timeout: bool | None = None,
+        idle_timeout: Duration | None = None,
         drop_late_results: bool | None = None,
     ) -> None:
-        if steps_restart_timeout is None:
-            steps_restart_timeout = setting("STEPS_RESTART_TIMEOUT")
+        if idle_timeout is None:
+            idle_timeout = setting("IDLE_TIMEOUT")
         if drop_late_results is None:
             drop_late_results = setting("DROP_LATE_RESULTS")
         super().__init__(
@@ -51,7 +51,7 @@ class TestNode(testing.TestNode):
             strict=setting("STRICT") if strict is None else strict,
             defaults=setting("DEFAULTS") if defaults is None else defaults,
             timeout=timeout,
-            steps_restart_timeout=steps_restart_timeout,
+            idle_timeout=idle_timeout,
             drop_late_results=drop_late_results,
         )
 

@@ -62,9 +62,7 @@ def attempt_data(job: StoredJob, handler: Handler[Any, Any], defaults: Defaults)
     declared = defaults.with_timeout(handler.declaration)
     if timeout := job.request.get("timeout") or declared.get("timeout"):
         data["timeoutMs"] = moment_ms(timeout, 0)
-        if defaults.steps_restart_timeout and not job.request.get("timeout"):
-            data["mayRestartTimeout"] = True
-    return data
+    return data | defaults.limits_of(handler.declaration, data)
 
 
 def answer_to(job: StoredJob, report: Mapping[str, Any]) -> dict[str, Any]:

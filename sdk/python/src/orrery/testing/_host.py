@@ -5,12 +5,12 @@ from __future__ import annotations
 import json
 import math
 import threading
-import time
 from collections.abc import Mapping
 from concurrent.futures import Future, ThreadPoolExecutor
 from typing import Any
 
 from .._handler.attempt import Attempt
+from .._handler.defaults import default_timeout_advice
 from .._handler.definition import Handler
 from .._handler.hooks import Hooks
 from .._protocol.checks import chars
@@ -29,7 +29,7 @@ from ._requests import not_modelled
 from ._setbacks import Setback, Use, recover, unfinished_steps
 from ._stored_job import StoredJob
 from ._submissions import submit
-from ._timeout_advice import timeout_advice, with_advice
+from ._timeout_advice import with_advice
 
 _UNLISTED_TIMEOUT = (
     'the attempt timed out, and is not retried, because the retry rule "on" doesn\'t list timeouts.'
@@ -39,6 +39,7 @@ _POSTPONE_IN_STEPS = (
     ". If the job gets further between its postponements, postpone it inside steps: a step's"
     " postponements no longer count once it has succeeded"
 )
+_IDLED = "the attempt has stored no step, checkpoint, cursor or progress within its idle_timeout"
 _NOT_KEPT = (
     "a job with a retention of 0 is deleted before its readers get the end of its stream: give it a"
     " longer retention"
@@ -78,8 +79,8 @@ class Host:
         self.attempt = job.attempt = Attempt(self, handler, data, hooks)
         job.state, job.started_ms, job.is_suspended = "running", job.agenda.now_ms, False
         job.agenda.running.add(job)
-        if "timeoutMs" in data:
-            self.set_deadline(self.attempt, time.monotonic() + data["timeoutMs"] / 1000)
+        if (deadline := self.attempt.time_at_part(1)) < math.inf:
+            self.set_deadline(self.attempt, deadline)
 
     def report(self, report: Report) -> None:
         self._take_starts()
@@ -241,9 +242,11 @@ class Host:
         elif kind == "failed":
             self._fail(end)
         elif kind == "timeout":
-            advice = timeout_advice(job, self._handler, jobs.defaults)
-            self._fail(with_advice({"error": OVERRUN} | end, self.attempt.error, advice))
-            last = self.attempt.data["maxAttempts"] + self.attempt.recovered_attempts
+            data, has_idled = self.attempt.data, self.attempt.has_idled
+            advice = "" if job.request.get("timeout") else default_timeout_advice(data, has_idled)
+            overrun = OVERRUN | {"message": _IDLED} if has_idled else OVERRUN
+            self._fail(with_advice({"error": overrun} | end, self.attempt.error, advice))
+            last = data["maxAttempts"] + self.attempt.recovered_attempts
             if not self._retry.counts_timeout and job.counted < last:
                 job.log.append(_UNLISTED_TIMEOUT)
         elif kind == "continued":

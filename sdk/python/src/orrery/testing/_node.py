@@ -51,7 +51,7 @@ class TestNode:
         strict: as for a worker.
         defaults: as for a worker.
         timeout: as for a worker.
-        steps_restart_timeout: as for a worker.
+        idle_timeout: as for a worker.
         drop_late_results: as for a worker.
     """
 
@@ -69,7 +69,7 @@ class TestNode:
         strict: bool | None = None,
         defaults: str | None = None,
         timeout: Duration | None = None,
-        steps_restart_timeout: bool | None = None,
+        idle_timeout: Duration | None = None,
         drop_late_results: bool | None = None,
     ) -> None:
         refuse_compat_variable()
@@ -80,7 +80,7 @@ class TestNode:
         self._jobs.defaults = defaults_of(
             defaults,
             timeout=timeout,
-            steps_restart_timeout=steps_restart_timeout,
+            idle_timeout=idle_timeout,
         )
         self._hooks = hooks_of([*opentelemetry_middleware(), *middleware])
         self._driver = Driver(self._jobs, self._hooks, eager, raise_failures)

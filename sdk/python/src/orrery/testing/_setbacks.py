@@ -16,7 +16,7 @@ class Setback:
 
 
 def recover(setbacks: list[Setback], step: Mapping[str, Any]) -> list[str]:
-    """Takes the report of a step's result. Removes the setbacks that it ends, and returns their kinds."""
+    """Removes the setbacks that the result of this step ends, and returns their kinds."""
     uses = {_use(step), *((name, turn) for name, turn in step.get("inner", ()))}
     for one in setbacks:
         one.steps -= uses

@@ -89,7 +89,7 @@ class RunningSteps:
         attempt = self._attempt
         if not is_cut_short:
             seconds = attempt.handler.grace_seconds
-        elif "timeoutMs" not in attempt.data:
+        elif attempt.seconds_left == math.inf:
             seconds = _SECONDS_WITHOUT_TIMEOUT
         elif attempt.is_postponed:
             seconds = _PART_OF_TIME_LEFT * attempt.seconds_left

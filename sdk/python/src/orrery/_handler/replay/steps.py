@@ -7,7 +7,6 @@ each try of it in `running`.
 from __future__ import annotations
 
 import asyncio
-import math
 import time
 from collections.abc import Callable, Iterator
 from concurrent.futures import Future
@@ -402,8 +401,7 @@ class Steps:
     def _waits_in_place(self, step: Step, delay_ms: int) -> bool:
         if delay_ms > _IN_PLACE_MS_MAX or step.calls or step.inner:  # These need a replay anyway.
             return False
-        ends_at_ms = (time.monotonic() - self._attempt.began_at) * 1000 + delay_ms
-        return bool(ends_at_ms <= self._attempt.data.get("timeoutMs", math.inf) / 2)
+        return time.monotonic() + delay_ms / 1000 <= self._attempt.time_at_part(0.5)
 
     def _undo_report(self, step: Step, result: object, text: str | None) -> dict[str, Any] | None:
         if step.undo is None:
