@@ -81,6 +81,7 @@ function basicServices(options: ServicesOptions): NodeServices {
       isForWorkers: options.isForWorkers,
       newIncarnation: options.newIncarnation,
       onStreamRefresh: options.onStreamRefresh,
+      followUpWith: features.jobs.followUpWith,
     }),
     workers: new WorkerService({
       system,

@@ -14,6 +14,7 @@ import { dropEarlierRun, endHold, tellRelatives } from "./aftermath.ts";
 import { settleList } from "./collect/additions.ts";
 import { keepCancelTime } from "./deadlines/cancel_after.ts";
 import { explainDeadline, takeDeclaredDeadline } from "./deadlines/declared_deadline.ts";
+import { storeFollowUp } from "./follow_up.ts";
 import { noteLeftovers } from "./leftovers.ts";
 import { createFailureJob } from "./failure/on_failure.ts";
 import { withLogLines } from "./log_lines.ts";
@@ -58,6 +59,7 @@ const STAGES: readonly Stage[] = [
   markHandled,
   // This follows `tellRelatives`, which opens failed calls again, and `markHandled`.
   judgeChildren,
+  storeFollowUp,
   keepPace,
   // This replaces the journals to be dropped, so it comes before `discardChunks`, which adds to them.
   dropEarlierRun,

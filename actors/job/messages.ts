@@ -77,6 +77,33 @@ export type RefusedRetries = "risky" | "all" | "last" | "none";
 /** What a retried job waits for first: its parents in its ordinary flow, or these upfront flows (rerun_order.ts). */
 export type AwaitedParents = "parents" | readonly string[];
 
+/** A job, and what tells its present failure from its others. */
+export interface FailedJob {
+  readonly id: ActorId;
+  readonly failure: string;
+}
+
+/** What a user's repair of a job has left to do (follow_up.ts). */
+export interface FollowUp {
+  /** To retry, in this order. */
+  readonly jobs: readonly FailedJob[];
+  /** Its flow is to go on. */
+  readonly flowJob?: ActorId | undefined;
+  /** The repair is a plain retry, so these jobs may run their other failed children too. */
+  readonly isPlain?: true;
+  readonly terms: Signed & {
+    readonly onBehalfOf?: OnBehalfOf;
+    readonly allowedHandlers?: readonly string[];
+    readonly resumesFlow?: boolean;
+    readonly atMs?: number;
+  };
+}
+
+/** A user's command that repairs a job. */
+interface Repairing extends Signed {
+  readonly followUp?: FollowUp | undefined;
+}
+
 /** A message without its sender. */
 type JobOrder =
   | StartMessage
@@ -274,7 +301,7 @@ type JobOrder =
     readonly ifParked?: true;
   }
   /** A user ends it with this result (JSON text), unless it has run, ended or been retried since it was read. */
-  | Signed & Pick<Completion, "receipt"> & {
+  | Repairing & Pick<Completion, "receipt"> & {
     readonly kind: "complete";
     readonly result: string;
     readonly ifRead: Pick<JobState, "finishedAtMs" | "startedAtMs" | "maxAttempts">;
@@ -285,7 +312,7 @@ type JobOrder =
    * A user, or its flow, runs a failed, cancelled or held job again; `parents`: the present results from its flow;
    * `fromStart`: without its stored steps and checkpoint, and also if it completed.
    */
-  | Signed & {
+  | Repairing & {
     readonly kind: "retry";
     readonly parents?: string;
     readonly payload?: string;
@@ -303,7 +330,7 @@ type JobOrder =
     readonly flowDelayMs?: number;
   }
   /** A user runs it again from a step. The rest is what stays of the job as it was in `ifVersion`. */
-  | Signed & HistoryPage & {
+  | Repairing & HistoryPage & {
     readonly kind: "rerun";
     readonly waits: JobWaits;
     readonly begun: JobState["begun"];

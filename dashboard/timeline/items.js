@@ -239,6 +239,8 @@ function entryItem(entry, context, { mayBeRestarted }) {
     ],
     commands: () => [
       !isFailed && opener(),
+      isFailed && kind === "call" && context.job.state === "failed" &&
+      el("p", {}, "A rerun repeats the child's completed steps. This job's Retry keeps them."),
       !isOpen && isRerunStart(entry, context) && rerunButton(entry, context),
     ],
   };

@@ -11,6 +11,8 @@
 import type { Principal } from "../../services/access/permissions.ts";
 import { CANCELLED_WARNINGS } from "../../services/jobs/bulk/choice.ts";
 import type { Preview } from "../../services/jobs/bulk/dry_run.ts";
+import { GOING_ON_WARNINGS } from "../../services/jobs/going_on/going_on.ts";
+import { PLAN_WARNINGS } from "../../services/jobs/going_on/planner.ts";
 import { namelessFlowWarnings } from "../../services/jobs/in_flow/warnings.ts";
 import { REMOVAL_WARNINGS } from "../../services/jobs/removal/side_effects.ts";
 import { type AccessRequirement, isWork, isWrite } from "./access_requirements.ts";
@@ -54,7 +56,9 @@ function visibleOf(name: string, value: unknown): unknown {
   if (name === "warnings") {
     const warnings = [
       ...namelessFlowWarnings(value as string[]),
-      ...[...Object.values(REMOVAL_WARNINGS), ...CANCELLED_WARNINGS]
+      ...[REMOVAL_WARNINGS, CANCELLED_WARNINGS, PLAN_WARNINGS, GOING_ON_WARNINGS].flatMap(
+        Object.values,
+      )
         .filter((text) => (value as string[]).includes(text)),
     ];
     return warnings.length > 0 ? warnings : undefined;

@@ -90,7 +90,7 @@ function limitedJobs(
     },
     complete: async (id, request) => {
       await demandOf(id);
-      return await jobs.complete(id, request);
+      return await jobs.complete(id, limit(request));
     },
     signal: async (id, signal) => {
       await demandOf(id);

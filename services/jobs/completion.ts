@@ -8,33 +8,39 @@ import { fingerprint } from "../../actors/alert/ids.ts";
 import { readJournal } from "../../actors/job/attempt/journal_driver.ts";
 import { decodeLine, stepStream } from "../../actors/job/attempt/step_journal.ts";
 import { isRepetition, whyNoCompletion } from "../../actors/job/commands/complete.ts";
-import type { JobMessage } from "../../actors/job/messages.ts";
+import type { FollowUp, JobMessage } from "../../actors/job/messages.ts";
 import { ownJob } from "../../actors/job/ownership.ts";
 import type { JobState } from "../../actors/job/state.ts";
+import type { Clock } from "../../runtime/clock.ts";
 import type { ActorId } from "../../runtime/ids.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { ifReadable } from "../../runtime/unreadable.ts";
 import { NEEDS_UPGRADE, type VersionGate } from "../versions/version_gate.ts";
+import { followUpOfPlan } from "./going_on/going_on.ts";
+import { Planner } from "./going_on/planner.ts";
+import { flowFollowUp } from "./in_flow/resume.ts";
 import type { CompletionRequest, Unmet } from "./requests.ts";
 import { Standings } from "./standing.ts";
-import { refusalOfUndoneChild } from "./undone_child.ts";
 
 interface CompletionDeps {
   readonly system: Pick<ActorSystem, "read" | "readAll" | "journal">;
+  readonly clock: Pick<Clock, "wallMs">;
   readonly versions: VersionGate;
 }
 
 interface PreparedCompletion {
   readonly message: JobMessage;
+  readonly followUp?: FollowUp | undefined;
   readonly warnings: readonly string[];
 }
 
 /** Rejects with `Fault`. */
 export async function prepareCompletion(
-  { system, versions }: CompletionDeps,
+  { system, clock, versions }: CompletionDeps,
   id: ActorId,
-  { result, key, dropsSubmissions, ...asked }: CompletionRequest,
+  request: CompletionRequest,
 ): Promise<PreparedCompletion | Unmet> {
+  const { result, key, dropsSubmissions, allowedHandlers: _, ...asked } = request;
   const job = ownJob(await system.read(id), asked.onBehalfOf ?? {});
   if (job === undefined) return { kind: "missing" };
   const { state, finishedAtMs, startedAtMs, maxAttempts } = job;
@@ -71,7 +77,13 @@ export async function prepareCompletion(
       `${whom} keeps the failure that it has stored. A fan-out takes the result when it is repaired with --only-failed`,
     ]
     : [];
-  return await refusalOfUndoneChild(system, id, asked) ?? { message, warnings };
+  const plan = await new Planner(system, { ...request, nowMs: clock.wallMs() }).ofChange({
+    id,
+    job,
+  });
+  if ("kind" in plan) return plan;
+  const followUp = followUpOfPlan(plan, request) ?? (plan.flowJob && flowFollowUp(id, request));
+  return { message: { ...message, followUp }, followUp, warnings: [...warnings, ...plan.warnings] };
 }
 
 /** Its calls can't be made here: only the handler's executor knows what its sandbox may submit. */

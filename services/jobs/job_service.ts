@@ -10,7 +10,7 @@
  */
 import { decodeLine, stepStream } from "../../actors/job/attempt/step_journal.ts";
 import { decodeJob, isPurged, JOB_KIND, parseTally } from "../../actors/job/codec.ts";
-import type { JobMessage } from "../../actors/job/messages.ts";
+import type { FollowUp, JobMessage } from "../../actors/job/messages.ts";
 import { type RetryRules, withHandlerRules } from "../../actors/job/retry_policy.ts";
 import type { JobAmendment, JobChanges } from "../../actors/job/spec.ts";
 import { type JobStateName, LOG_STREAM } from "../../actors/job/state.ts";
@@ -56,9 +56,11 @@ import { prepareCompletion } from "./completion.ts";
 import { mapConcurrently } from "./concurrently.ts";
 import type { FlowWait } from "./in_flow/upfront_order.ts";
 import { type FlowOrder, orderOf, retryInOrder } from "./in_flow/in_order.ts";
-import { flowOfId } from "./in_flow/outlook.ts";
+import { followUpOfPlan, GoingOn } from "./going_on/going_on.ts";
+import { type Plan, Planner } from "./going_on/planner.ts";
+import { flowOfId, isPlainRetry } from "./in_flow/outlook.ts";
 import { readNewParents } from "./in_flow/parent_results.ts";
-import { resumeFlows, retryInFlow } from "./in_flow/resume.ts";
+import { flowFollowUp, onceRetried, resumeFlows, retryInFlow } from "./in_flow/resume.ts";
 import { JobReader } from "./job_reader.ts";
 import { purgeWithDescendants } from "./descendants/walk.ts";
 import { isJobId } from "./submit/job_ids.ts";
@@ -96,7 +98,6 @@ import { keyWithin } from "./submit/unique_ids.ts";
 import { rerunJob, RERUNS_IN_FLIGHT_MAX } from "./rerun/rerun.ts";
 import { RetryWarnings } from "./retry_warnings.ts";
 import { refusalOfChild } from "./standing.ts";
-import { refusalOfUndoneChild } from "./undone_child.ts";
 import { prepareAmendment } from "./amendment.ts";
 import { retakeUniqueKey } from "./unique_retry.ts";
 import { NEEDS_UPGRADE, type VersionGate } from "../versions/version_gate.ts";
@@ -116,6 +117,8 @@ export interface JobServiceDeps extends SubmissionDeps {
   readonly waitCauses: Pick<WaitCauses, "here" | "elsewhere">;
   /** Says why handlers are missing, as it is when this is called. */
   readonly missing: () => NonNullable<RecordContext["explainMissingHandler"]>;
+  /** Gets the function that finishes stored follow-ups (job.FU1). */
+  readonly followUpWith: (finish: (followUp: FollowUp) => Promise<void>) => void;
   /** Hears of submissions that begin now, and returns what hears of each one's result. Neither may throw. */
   readonly submitting?: (() => (result: SubmitOutcome | Error) => void) | undefined;
   /** Hears of each read of a job that the readers of its stream wait for. */
@@ -133,6 +136,7 @@ class Jobs implements JobService {
   readonly #reader: JobReader;
   readonly #failures: Failures;
   readonly #streams: Streams;
+  readonly #goingOn: GoingOn;
   readonly #submissions = new OrderedSubmissions();
 
   constructor(deps: JobServiceDeps) {
@@ -142,6 +146,12 @@ class Jobs implements JobService {
     this.#failures = new Failures(deps.system, deps.clock, deps.versions);
     const { clock, system, feed, onStreamRefresh: onRefresh } = deps;
     this.#streams = new Streams({ clock, system, feed, jobs: this.#reader, onRefresh });
+    this.#goingOn = new GoingOn({
+      system,
+      clock,
+      retry: ({ id, job }, terms) => this.#retry(id, terms, orderOf(job)),
+    });
+    deps.followUpWith((followUp) => this.#goingOn.finish(followUp));
   }
 
   get feed() {
@@ -249,13 +259,42 @@ class Jobs implements JobService {
     terms: RetryOptions = {},
   ): Promise<CommandOutcome> {
     if (command !== "retry") return await this.#ask(id, { kind: command, ...askedBy(terms) });
-    const job = isJobId(id)
-      ? ownJob(await this.#reader.read(id), terms.onBehalfOf ?? {})
-      : undefined;
-    const warnings = job ? await new RetryWarnings(this.#system, terms).of(actorId(id), job) : [];
-    const outcome = await this.#retry(id, terms, orderOf(job));
+    const job = isJobId(id) && ownJob(await this.#reader.read(id), terms.onBehalfOf ?? {});
+    if (!job) return await this.#retry(id, terms, undefined);
+    const subject = { id: actorId(id), job };
+    const nowMs = this.#deps.clock.wallMs();
+    const plan = await refusalOfChild(this.#system, id, terms) ??
+      await new Planner(this.#system, { ...terms, nowMs }).of(subject);
+    if ("kind" in plan) return plan;
+    const warnings = await new RetryWarnings(this.#system, terms).of(subject.id, job, { plan });
+    const outcome = isPlainRetry(terms) && plan.stops.length > 0
+      ? await this.#retryByPlan(id, terms, plan)
+      : await this.#followed(
+        followUpOfPlan(plan, terms),
+        (followUp) => this.#retry(id, { ...terms, ...followUp && { followUp } }, orderOf(job)),
+      );
     if (outcome.kind !== "done" || warnings.length === 0) return outcome;
     return { ...outcome, warnings: [...outcome.warnings ?? [], ...warnings] };
+  }
+
+  async #retryByPlan(id: string, terms: RetryOptions, plan: Plan): Promise<CommandOutcome> {
+    const read = () => this.get(id);
+    const before = await read();
+    if (before === undefined) return { kind: "missing" };
+    const warnings = await this.#goingOn.retry(plan, terms);
+    if (!Array.isArray(warnings)) return warnings;
+    return { kind: "done", record: await onceRetried({ ...this.#deps, read }, before), warnings };
+  }
+
+  /** Makes a change that stores `followUp`, and then does that. */
+  async #followed(
+    followUp: FollowUp | undefined,
+    change: (followUp: FollowUp | undefined) => Promise<CommandOutcome>,
+  ): Promise<CommandOutcome> {
+    const outcome = await change(followUp);
+    if (outcome.kind !== "done" || followUp === undefined) return outcome;
+    const warnings = [...outcome.warnings ?? [], ...await this.#goingOn.follow(followUp)];
+    return { ...outcome, warnings };
   }
 
   async #retry(
@@ -264,7 +303,8 @@ class Jobs implements JobService {
     order: FlowOrder | undefined,
   ): Promise<CommandOutcome> {
     const { allowedHandlers: _, ...own } = terms;
-    const retryAlone = () => this.#retryInOrder(id, own, order);
+    const retryAlone = (followUp = terms.followUp) =>
+      this.#retryInOrder(id, { ...own, ...followUp && { followUp } }, order);
     if (flowOfId(id) === undefined) return await retryAlone();
     return await retryInFlow({ ...this.#deps, read: () => this.get(id), retryAlone }, id, terms);
   }
@@ -281,14 +321,13 @@ class Jobs implements JobService {
   ): Promise<CommandOutcome> {
     const { resumesFlow: _, ...terms } = options;
     const asked = askedBy(terms);
-    const refusal = await refusalOfChild(this.#system, id, terms) ??
-      await refusalOfUndoneChild(this.#system, id, asked);
+    const refusal = await refusalOfChild(this.#system, id, terms);
     if (refusal !== undefined) return refusal;
-    const { fromStep, atMs } = terms;
+    const { fromStep, atMs, followUp } = terms;
     const renewed = await readNewParents(this.#system, id, options);
     if (fromStep !== undefined) {
       const deps = { ...this.#deps, ask: (message: JobMessage) => this.#ask(id, message) };
-      return await rerunJob(deps, id, { ...asked, ...renewed, ...wait, fromStep, atMs });
+      return await rerunJob(deps, id, { ...asked, ...renewed, ...wait, fromStep, atMs, followUp });
     }
     await this.#reserveChange(id, terms);
     const cleared = await retakeUniqueKey(this.#deps, id, terms);
@@ -307,8 +346,9 @@ class Jobs implements JobService {
     if (!isJobId(id)) return { kind: "missing" };
     const prepared = await prepareCompletion(this.#deps, id, request);
     if ("kind" in prepared) return prepared;
-    const outcome = await this.#ask(id, prepared.message);
-    return outcome.kind === "done" ? { ...outcome, warnings: prepared.warnings } : outcome;
+    const outcome = await this.#followed(prepared.followUp, () => this.#ask(id, prepared.message));
+    if (outcome.kind !== "done") return outcome;
+    return { ...outcome, warnings: [...prepared.warnings, ...outcome.warnings ?? []] };
   }
 
   async update(id: string, changes: JobChanges, asked: RequestedBy = {}): Promise<CommandOutcome> {
@@ -387,10 +427,27 @@ class Jobs implements JobService {
     const timeOf = (id: string) => ({
       ...(spreadMs !== undefined && { atMs: this.#deps.clock.wallMs() + delayOf(id, spreadMs) }),
     });
-    const act = async ({ id, version, ifItems, resumption, order }: ChosenJob) => {
+    const isPlain = !fromStart && !fromStep && !acceptChange;
+    const followUps: FollowUp[] = [];
+    const act = async ({ id, version, ifItems, resumption, order, plan }: ChosenJob) => {
+      if (isPlain && plan !== undefined) {
+        const { allowedHandlers, resumesFlow } = request;
+        const terms = {
+          ...askedBy(request),
+          ...timeOf(id),
+          ...allowedHandlers && { allowedHandlers },
+          ...resumesFlow && { resumesFlow },
+        };
+        const warnings = await this.#goingOn.retry(plan, terms).catch(unknownAfter);
+        return Array.isArray(warnings) ? void warnings.forEach(warn) : warnings;
+      }
       if (resumption !== undefined && resumption.retry !== "first") return undefined;
+      const followUp = plan
+        ? followUpOfPlan(plan, request)
+        : resumption && flowFollowUp(id, request);
       const terms = {
         ...askedBy(request),
+        ...(followUp && { followUp }),
         ...(fromStart && { fromStart }),
         ...(acceptChange && { acceptChange }),
         ...(fromStep && { fromStep }),
@@ -405,6 +462,7 @@ class Jobs implements JobService {
         : this.command(id, command, terms);
       const outcome = await asked.catch(unknownAfter);
       if (outcome.kind === "done") outcome.warnings?.forEach(warn);
+      if (plan && followUp) followUps.push(followUp);
       return "record" in outcome ? undefined : outcome;
     };
     const unmet: (Unmet | undefined)[] = [];
@@ -412,8 +470,9 @@ class Jobs implements JobService {
       const some = jobs.filter((job) => job.wave === wave);
       unmet.push(...await mapConcurrently(some, act, fromStep && RERUNS_IN_FLIGHT_MAX));
     }
-    const inFlows = jobs.flatMap(({ id, resumption }, at) =>
-      resumption && !unmet[at] ? { id, ...resumption, ...timeOf(id) } : []
+    for (const followUp of followUps) (await this.#goingOn.follow(followUp)).forEach(warn);
+    const inFlows = jobs.flatMap(({ id, resumption, plan }, at) =>
+      resumption && !plan && !unmet[at] ? { id, ...resumption, ...timeOf(id) } : []
     );
     const unresumed = await resumeFlows(this.#system, inFlows, request);
     return jobs.map(({ id }, at) => unmet[at] ?? unresumed.get(id));

@@ -2,7 +2,7 @@
  * What the job service is asked about lists and commands, and what it answers.
  * @module
  */
-import type { OnBehalfOf } from "../../actors/job/messages.ts";
+import type { FollowUp, OnBehalfOf } from "../../actors/job/messages.ts";
 import type { JobState, JobStateName } from "../../actors/job/state.ts";
 import type { Unanswered } from "../../runtime/actor/unanswered.ts";
 import type { FieldCondition } from "./find/where.ts";
@@ -118,12 +118,14 @@ export interface RetryOptions extends RequestedBy {
   readonly allowedHandlers?: readonly string[];
   /** It starts at this time instead of now. */
   readonly atMs?: number;
+  /** It is stored with the change. */
+  readonly followUp?: FollowUp;
   /** Only if the stored job has this version. */
   readonly ifVersion?: number;
 }
 
 /** A completion by hand. */
-export interface CompletionRequest extends RequestedBy {
+export interface CompletionRequest extends RequestedBy, Pick<RetryOptions, "allowedHandlers"> {
   /** JSON text. */
   readonly result: string;
   /** Its Idempotency-Key. */
@@ -133,7 +135,8 @@ export interface CompletionRequest extends RequestedBy {
 }
 
 /** A command on all jobs of a filter. */
-export interface BulkRequest extends Omit<RetryOptions, "payload" | "atMs" | "ifVersion"> {
+export interface BulkRequest
+  extends Omit<RetryOptions, "payload" | "atMs" | "ifVersion" | "followUp"> {
   readonly filter: JobFilter;
   /** Only these jobs, at most `FIND_LIMIT_MAX`; `limit` and `cursor` then don't apply. */
   readonly ids?: readonly string[];

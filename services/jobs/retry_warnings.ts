@@ -10,6 +10,7 @@ import { fanOutOfItem, itemIndexOf } from "../../actors/job/submitting/child_ids
 import { owesSignals, unreadByKey } from "../../actors/job/waits/key_signal_state.ts";
 import { type ActorId, actorId } from "../../runtime/ids.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
+import type { Plan } from "./going_on/planner.ts";
 import { readParentResults } from "./in_flow/parent_results.ts";
 import { followerWarnings, stalePlanWarnings } from "./in_flow/stale_plan.ts";
 import type { RetryOptions } from "./requests.ts";
@@ -37,13 +38,18 @@ export class RetryWarnings {
   }
 
   /** `job` is as it was before the retry. With `followsParent`, it gets its parents' new results. Rejects with `Fault`. */
-  async of(id: ActorId, job: JobState, { followsParent = false } = {}): Promise<string[]> {
+  async of(
+    id: ActorId,
+    job: JobState,
+    { followsParent = false, plan }: { readonly followsParent?: boolean; readonly plan: Plan },
+  ): Promise<string[]> {
     const warnings = followsParent
       ? await followerWarnings(this.system, { id, job }, this.terms)
       : (await readParentResults(this.system, job, this.terms)).warnings;
     return [
-      ...await this.#asParent(id, job),
-      ...await this.#asItem(id, job),
+      ...plan.warnings,
+      ...plan.repaired.has(id) ? [] : await this.#asParent(id, job),
+      ...plan.ancestors.length > 0 ? [] : await this.#asItem(id, job),
       ...warningsOfStanding(await this.#standings.of(id, job)),
       ...await this.#asReceiver(id, job),
       ...warnings,

@@ -51,6 +51,8 @@ export interface ChildStanding {
   readonly standing: Standing;
   /** The ancestor whose reaction decides, if it exists. For `cause` and `awaited`, that is the job's own parent. */
   readonly parent?: { readonly id: ActorId; readonly job: JobState };
+  /** It is `awaited` by a parent that has been retried, and is about to retry it. */
+  readonly isUnderWay?: true;
 }
 
 /** How a retry has come to a job. */
@@ -94,6 +96,9 @@ export class Standings {
     }
     const parent = { id: parentId, job: stored };
     const standing = await this.#beside(parent, id, job);
+    if (standing === "awaited" && isCalledAgain(id, job, stored) && stored.finishedAtMs === null) {
+      return { standing, parent, isUnderWay: true };
+    }
     if (standing !== "cause" && standing !== "awaited") return { standing, parent };
     const above = await this.of(parentId, stored);
     return ["own", "awaited", "cause"].includes(above.standing) ? { standing, parent } : above;
@@ -108,7 +113,8 @@ export class Standings {
     const open = parent.job.waits?.open.find(({ child }) => child === (base ?? id));
     if (open !== undefined) {
       const isTaken = open.fanOut?.active.includes(itemIndexOf(id, open.child!)!) === false;
-      return isTaken ? "counted" : standingInWait(job, open, parent.job);
+      const isToRepair = open.fanOut?.repair !== undefined && isCalledAgain(id, job, parent.job);
+      return isTaken && !isToRepair ? "counted" : standingInWait(job, open, parent.job);
     }
     if (causesOf(parent.job).some(({ child }) => child === id)) return "cause";
     if (job.spec.isAttached) return "handled";
@@ -147,14 +153,22 @@ function hasOutlived(child: JobState, { finishedAtMs }: JobState): boolean {
   return finishedAtMs !== null && finishedAtMs <= child.finishedAtMs!;
 }
 
+function beganAgainSince({ againMs = -Infinity }: OpenWait, child: JobState): boolean {
+  return againMs > child.finishedAtMs!;
+}
+
+function isCalledAgain(id: ActorId, child: JobState, { waits }: JobState): boolean {
+  const own = fanOutOfItem(id) ?? id;
+  return waits?.open.some((wait) => wait.child === own && beganAgainSince(wait, child)) ?? false;
+}
+
 /** Of a child whose outcome the parent hasn't taken. */
 function standingInWait(child: JobState, wait: OpenWait, parent: JobState): Standing {
   if (parent.state === "completed") return wait.detached ? "own" : "handled";
-  const isCalledAgain = (wait.againMs ?? -Infinity) > child.finishedAtMs!;
   // (waits.W9)
   const isNoOutcome = child.state === "cancelled" &&
     (child.cancelledBy === BY_PARENT || parent.finishedAtMs !== null);
-  return isCalledAgain || isNoOutcome ? "awaited" : "untold";
+  return beganAgainSince(wait, child) || isNoOutcome ? "awaited" : "untold";
 }
 
 /** The same as {@link refusalOfStanding} for a request that is about to retry this job. Rejects with `Fault`. */

@@ -1,10 +1,11 @@
 /**
- * UndoneChild: a child is not retried by itself once its parent has undone the steps that it may be built on.
+ * UndoneChild: a child is not retried by itself once its parent, or an ancestor that has ended with that, has undone the steps that it may be built on.
  * @module
  */
 import { isChildId, isUndoId } from "../../actors/job/submitting/child_ids.ts";
 import { hasUndoneChild } from "../../actors/job/waits/undo.ts";
 import { ownJob } from "../../actors/job/ownership.ts";
+import type { JobState } from "../../actors/job/state.ts";
 import { actorId } from "../../runtime/ids.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import type { RequestedBy, Unmet } from "./requests.ts";
@@ -16,13 +17,31 @@ export async function refusalOfUndoneChild(
   id: string,
   { onBehalfOf = {} }: RequestedBy,
 ): Promise<Unmet | undefined> {
-  if (!isChildId(id) || isUndoId(id) || !isJobId(id)) return undefined;
-  const child = ownJob(await system.read(id), onBehalfOf);
-  const parentId = child?.spec.submittedBy;
-  if (child === undefined || parentId === undefined) return undefined;
+  const job = isChildId(id) && isJobId(id) ? ownJob(await system.read(id), onBehalfOf) : undefined;
+  const undoer = job && await topmostUndoer(system, id, job);
+  if (job === undefined || undoer === undefined) return undefined;
+  const isParent = undoer === job.spec.submittedBy;
+  const text = (who: string, whom: string) =>
+    `${who} has undone steps that it may be built on: retry ${whom}, which calls its children anew`;
+  return {
+    kind: "refused",
+    state: job.state,
+    why: isParent
+      ? text(`its parent ${undoer}`, "the parent")
+      : text(`its ancestor ${undoer}`, `the job ${undoer}`),
+    general: isParent ? text("its parent", "the parent") : text("an ancestor", "that ancestor"),
+  };
+}
+
+async function topmostUndoer(
+  system: Pick<ActorSystem, "read">,
+  id: string,
+  { spec: { submittedBy: parentId }, createdAtMs }: JobState,
+): Promise<string | undefined> {
+  if (!isChildId(id) || isUndoId(id) || parentId === undefined) return undefined;
   const parent = ownJob(await system.read(actorId(parentId)), {});
-  if (parent === undefined || !hasUndoneChild(parent, id, child.createdAtMs)) return undefined;
-  const why = "has undone steps that it may be built on: retry the parent, which gets new children";
-  const general = `its parent ${why}`;
-  return { kind: "refused", state: child.state, why: `its parent ${parentId} ${why}`, general };
+  if (parent === undefined) return undefined;
+  const hasEnded = parent.state === "failed" || parent.state === "cancelled";
+  return (hasEnded ? await topmostUndoer(system, parentId, parent) : undefined) ??
+    (hasUndoneChild(parent, id, createdAtMs) ? parentId : undefined);
 }

@@ -22,6 +22,7 @@ export const PLAIN_SUBMISSIONS = {
 export const PLAIN_JOBS = {
   ...PLAIN_SUBMISSIONS,
   declaredRetry: () => undefined,
+  followUpWith: () => {},
   missing: () => () => null,
   versions: OPEN_GATE,
   waitCauses: { here: () => ({ kind: "slot" }), elsewhere: () => Promise.resolve(new Map()) },

@@ -170,9 +170,9 @@ Deno.test("a retry and a repair keep the stored value, and a whole rerun takes t
   };
   await start();
   terms.options = { concurrency: 1 };
-  assert.match((await orrery("retry main")).err, /its skipped items don't run.*--only-failed/);
+  assert.match((await orrery("retry main")).err, /keep the maxFailures with which they began/);
   await pass("1s");
-  assert.deepEqual([ran(), seen], ["A", counts(0, 1, 5)]);
+  assert.deepEqual([ran(), seen], ["AA", counts(0, 1, 5)]);
 
   terms.options = { concurrency: 1, maxFailures: 4 };
   const dry = await orrery(`${REPAIR} --dry-run`);

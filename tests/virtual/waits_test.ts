@@ -287,7 +287,7 @@ Deno.test("a retry of a parent retries all children that failed together", async
   assert.deepEqual(await job.result(), [1, 2, 3]);
 });
 
-Deno.test("a parent that is retried after its failed child was retried gets that child's result", async () => {
+Deno.test("a parent gets the result of its failed child when that is retried", async () => {
   let isBroken = true;
   const { job, node } = await start({
     main: (ctx) => ctx.call("charge"),
@@ -297,7 +297,6 @@ Deno.test("a parent that is retried after its failed child was retried gets that
   isBroken = false;
   await child.retry();
   assert.equal(await child.result(), "paid");
-  await job.retry();
   await node.pass("1s");
   assert.deepEqual([(await job.get()).result, (await child.get()).attempts?.length], ["paid", 2]);
 });

@@ -22,7 +22,7 @@ import { owesSignals } from "./key_signal_state.ts";
 import { isChildId, itemId } from "../submitting/child_ids.ts";
 import { draftOfEntry, type Outbox } from "../../outbox/outbox.ts";
 import { AT_ONCE } from "../../outbox/timing.ts";
-import type { JobMessage } from "../messages.ts";
+import type { FollowUp, JobMessage } from "../messages.ts";
 import { isEnd, type JobState, LOG_STREAM, type Place } from "../state.ts";
 import { type JobStep, withInserts, withState } from "../step.ts";
 import { largeChars, largeInputChars } from "../value_limit.ts";
@@ -88,6 +88,8 @@ export interface ChildNews {
   readonly passOn?: ActorId | undefined;
   /** A job that may have been stored after its unique key dropped its reservation (unique.Q12). */
   readonly late?: ActorId | undefined;
+  /** What the repair of the job `from` has left to do (../follow_up.ts). */
+  readonly followUp?: FollowUp & { readonly from: ActorId } | undefined;
   /** A purged job that may leave records behind (../leftovers.ts). */
   readonly purged?: PurgedJob | undefined;
   /** The fan-outs of a parent's earlier run. Their journals can be too many to delete in one commit. */

@@ -16,7 +16,7 @@ import type { OutboxItem, OutboxRoute } from "../../outbox/outbox.ts";
 import type { OutboxSystem } from "../../outbox/outbox_driver.ts";
 import type { FanOutQuotas } from "../quota/quota_counter.ts";
 import { JOB_KIND } from "../codec.ts";
-import type { JobMessage, JobReply } from "../messages.ts";
+import type { FollowUp, JobMessage, JobReply } from "../messages.ts";
 import { ownJob } from "../ownership.ts";
 import type { JobState, Place } from "../state.ts";
 import {
@@ -64,6 +64,7 @@ type Item =
   | { readonly kind: "pass-on" | "late" }
   | { readonly kind: "judged"; readonly parent: ActorId; readonly handled: boolean }
   | { readonly kind: "purged"; readonly job: PurgedJob }
+  | { readonly kind: "follow-up"; readonly followUp: FollowUp }
   | { readonly kind: "retry" } & ChildRetry
   | { readonly kind: "drop"; readonly streams: readonly string[] };
 
@@ -85,6 +86,8 @@ export interface ChildNewsOptions {
   readonly settleLateJob: (id: ActorId) => Promise<void>;
   /** Lets the deadlines and the key of a purged job end. Rejects likewise. */
   readonly endLeftovers: (job: PurgedJob) => Promise<void>;
+  /** Rejects likewise. */
+  readonly followUp: (followUp: FollowUp) => Promise<void>;
   /** Tells a unique key that its job has wound down. The key also asks by itself, so this may be lost. */
   readonly tellKey: (key: ActorId, jobId: ActorId) => void;
   readonly nowMs: () => number;
@@ -114,6 +117,7 @@ export class ChildNewsDriver {
       else if (item.kind === "pass-on") await this.#options.passOnSignals(id);
       else if (item.kind === "late") await this.#options.settleLateJob(id);
       else if (item.kind === "purged") await this.#options.endLeftovers(item.job);
+      else if (item.kind === "follow-up") await this.#options.followUp(item.followUp);
       else if (item.kind === "over") this.#options.tellKey(item.key, id);
       else if (item.kind === "recheck") await this.#recheck(id);
       else if (item.kind === "remind") await this.#remind(id);
@@ -432,6 +436,10 @@ function itemsOf(
   news: ChildNews,
   { atMs }: { readonly atMs: number },
 ): readonly OutboxItem<Item>[] {
+  if (news.followUp) {
+    const { from: to, ...followUp } = news.followUp;
+    return [{ to, item: { kind: "follow-up", followUp } }];
+  }
   if (news.remind) return [{ to: news.remind, item: { kind: "remind" } }];
   const { ended, fill, cancel = [], revoke, stopLine, retry, drop, check = [], passOn } = news;
   const { item, over, recheck, late, purged, readsLarge } = news;

@@ -18,6 +18,8 @@ import { ifReadable } from "../../../runtime/unreadable.ts";
 import { AUDIT_IDS_MAX } from "../../limits.ts";
 import { findJobs, isOfFilter } from "../find/find_jobs.ts";
 import { mayHavePastDeadline } from "../find/past_deadline.ts";
+import { Families } from "../going_on/families.ts";
+import { type Plan, Planner } from "../going_on/planner.ts";
 import { type FlowOrder, orderOf } from "../in_flow/in_order.ts";
 import { Lineage } from "../in_flow/lineage.ts";
 import {
@@ -93,6 +95,8 @@ export interface BulkResult extends SideEffects, Readonly<Partial<Record<Needles
 export interface ChosenJob extends Pick<Snapshot, "id" | "version">, IfItems {
   readonly resumption: Resumption | undefined;
   readonly order: FlowOrder | undefined;
+  /** In a plain retry, this takes the place of its own. In another, it follows that. */
+  readonly plan: Pick<Plan, "stops" | "flowJob"> | undefined;
   /** It is retried after the jobs of lower waves, which its parents are among. */
   readonly wave: number;
 }
@@ -177,6 +181,7 @@ class BulkCall {
   readonly #dryRun: DryRun | undefined;
   readonly #removal: Removal | undefined;
   readonly #retryWarnings: RetryWarnings;
+  readonly #families: Families;
 
   constructor(
     private readonly deps: BulkDeps,
@@ -188,6 +193,7 @@ class BulkCall {
     this.#sinceMs = beganMsOf(request, deps.clock.wallMs());
     this.#refusals = new Refusals(request.fromStep !== undefined);
     this.#retryWarnings = new RetryWarnings(deps.system, request);
+    this.#families = new Families(request);
     this.#dryRun = request.dryRun
       ? new DryRun(deps.system, request, deps.clock.wallMs())
       : undefined;
@@ -234,6 +240,9 @@ class BulkCall {
       })
       : undefined;
     const standings = new Standings(this.deps.system);
+    const nowMs = this.deps.clock.wallMs();
+    const planner = new Planner(this.deps.system, { ...this.request, nowMs }, standings);
+    const plans = new Map<ActorId, Plan>();
     const outlooks = new Map<ActorId, Outlook | undefined>();
     const outcomes = new Map<ActorId, Unmet | undefined>();
     const warnings = new Map<ActorId, readonly string[]>();
@@ -256,26 +265,39 @@ class BulkCall {
       else if (job.purged || isPassedOver(job, this.request)) continue;
       else if (hasNothingToResume(job, this.request, outlook)) continue;
       else if (isSpared(job, this.request)) spared.push(job.createdAtMs);
-      else outcomes.set(id, await this.#refusalOf(id, job, { outlook, standings }));
+      else outcomes.set(id, await this.#refusalOf(id, job, { outlook, standings, planner, plans }));
       if (!outcomes.has(id) || outcomes.get(id) !== undefined) continue;
       if (this.request.command === "retry") {
-        // A flow that retries a job keeps the order by itself.
         const followsParent = await lineage.followsParent(id, job!);
-        const waits = followsParent && (outlook?.resumption?.retry ?? "first") === "first";
+        // A flow that retries a job keeps the order by itself, but doesn't hear of the rerun of a completed parent.
+        const { retry = "first", keepsParents } = outlook?.resumption ?? {};
+        const waits = followsParent && (retry === "first" || retry === "by-flow" && keepsParents);
         orders.set(id, orderOf(job) ?? (waits ? "follows" : undefined));
         if (waits) followed.add(flowOfId(id));
-        warnings.set(id, await this.#retryWarnings.of(id, job!, { followsParent }));
+        warnings.set(
+          id,
+          await this.#retryWarnings.of(id, job!, { followsParent, plan: plans.get(id)! }),
+        );
       }
       if (this.#dryRun) continue;
       conditions.set(id, { version: snapshot.version, ...ifItemsOf(job!, this.request) });
       sizes.set(id, snapshot.head.length + snapshot.body.length);
     }
+    const roles = this.#families.rolesOf(plans);
+    for (const [id, role] of roles) {
+      if (role.kind !== "acts") sizes.delete(id);
+    }
+    const planOf = (id: ActorId) => {
+      const role = roles.get(id);
+      return role?.kind === "acts" ? role.plan : undefined;
+    };
     const waves = lineage.depthsOf([...sizes.keys()]);
     const inOrder = [...sizes.keys()].sort((one, other) => waves.get(one)! - waves.get(other)!);
     const resumptionOf = (id: ActorId): Resumption | undefined => {
       const own = outlooks.get(id)?.resumption;
       const leads = own?.retry === "by-flow" && waves.get(id) === 0 && followed.has(own.flowId);
-      return leads && !outlooks.get(id)!.skip ? { ...own, retry: "first" } : own;
+      const isFirst = leads || own?.retry === "by-flow" && orders.get(id) === "follows";
+      return isFirst && !outlooks.get(id)!.skip ? { ...own, retry: "first" } : own;
     };
     for (const ids of groupsOf(inOrder, (id) => sizes.get(id)!)) {
       const jobs = ids.map((id) => ({
@@ -283,6 +305,7 @@ class BulkCall {
         ...conditions.get(id)!,
         resumption: resumptionOf(id),
         order: orders.get(id),
+        plan: planOf(id),
         wave: waves.get(id)!,
       }));
       const results = await this.deps.act(jobs, this.#warnOfRerun)
@@ -291,6 +314,9 @@ class BulkCall {
         const unmet = results[at];
         if (unmet && !isDoneByParent(id, unmet, this.request)) outcomes.set(id, unmet);
       });
+    }
+    for (const [id, role] of roles) {
+      if (role.kind === "follows" && role.leader) outcomes.set(id, outcomes.get(role.leader));
     }
     for (const [id, unmet] of outcomes) {
       const needless = needlessOf(unmet, this.request);
@@ -360,7 +386,13 @@ class BulkCall {
   async #refusalOf(
     id: ActorId,
     job: JobState,
-    { outlook, standings }: { outlook: Outlook | undefined; standings: Standings },
+    { outlook, standings, planner, plans }: {
+      outlook: Outlook | undefined;
+      standings: Standings;
+      planner: Planner;
+      /** It gets that of a job to retry. */
+      plans: Map<ActorId, Plan>;
+    },
   ): Promise<Unmet | undefined> {
     const { command, ids } = this.request;
     const isBlind = ids === undefined && isPlainRetry(this.request);
@@ -371,9 +403,14 @@ class BulkCall {
     const isRetried = outlook?.resumption?.retry === "done";
     const refusal = outlook?.refusal ??
       (isRetried ? undefined : ownRefusalOf(job, this.request, { id, nowMs })) ??
-      refusalOfMixedList(id, job, this.request) ??
-      (outlook?.skip ? undefined : await this.#dryRun?.take(id, job, this.#warnOfRerun));
+      refusalOfMixedList(id, job, this.request);
     if (refusal !== undefined) return refusal;
+    const plan = command === "retry" ? await planner.of({ id, job }) : undefined;
+    if (plan !== undefined && "kind" in plan) return plan;
+    const foreseen = (plan && this.#families.refusalOf(plan, plans)) ??
+      (outlook?.skip ? undefined : await this.#dryRun?.take(id, job, this.#warnOfRerun));
+    if (foreseen) return foreseen;
+    if (plan !== undefined) plans.set(id, plan);
     for (const text of warningsOf(job, this.request)) this.#warnings.add(text);
   }
 

@@ -8,7 +8,6 @@ import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import type { BulkRequest, Unmet } from "../requests.ts";
 import { type CountedEffect, EffectCounts } from "../rerun/effects.ts";
 import { readRerun } from "../rerun/rerun.ts";
-import { refusalOfUndoneChild } from "../undone_child.ts";
 import { uniqueKeyForecast } from "../unique_retry.ts";
 import type { CancelPreview } from "./consequences.ts";
 
@@ -69,9 +68,8 @@ export class DryRun {
   }
 
   async #refusalOf(id: ActorId, job: JobState, warn: Warn): Promise<Unmet | undefined> {
-    const { system, request } = this;
-    if (request.command !== "retry") return undefined;
-    return await refusalOfUndoneChild(system, id, request) ?? await this.#tryRetry(id, job, warn);
+    if (this.request.command !== "retry") return undefined;
+    return await this.#tryRetry(id, job, warn);
   }
 
   /** Counts the effects of a rerun that nothing refuses. */

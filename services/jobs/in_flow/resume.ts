@@ -2,13 +2,16 @@
  * Resume: retries jobs of flows, and lets their flows go on.
  *
  * Intuition: a plain retry is one commit of the flow, which then retries the job, so no crash leaves it half done. A
- * retry that changes the job must reach the job first. If that breaks off, a plain one does the rest.
+ * retry that changes the job must reach the job first. If that breaks off, its follow-up does the rest (job.FU1).
  * @module
  */
 import { FLOW_KIND } from "../../../actors/flow/codec.ts";
 import { flowActorId } from "../../../actors/flow/ids.ts";
 import type { FlowMessage, FlowReply } from "../../../actors/flow/messages.ts";
 import { refusalOfRetry } from "../../../actors/job/commands/retry.ts";
+import type { FollowUp } from "../../../actors/job/messages.ts";
+import { ownJob } from "../../../actors/job/ownership.ts";
+import { type ActorId, actorId } from "../../../runtime/ids.ts";
 import { reportIfBug } from "../../../runtime/caught_bug.ts";
 import { unanswered } from "../../../runtime/actor/unanswered.ts";
 import { delay } from "../../../runtime/async.ts";
@@ -24,7 +27,7 @@ import { readNewParents } from "./parent_results.ts";
 const FLOWS_IN_FLIGHT_MAX = 32;
 /** Characters of parents' results in one message to a flow, unless it has those for a single job. */
 const PARENTS_CHARS_MAX = 1024 * 1024;
-/** The pauses between the reads of a job that its flow is about to retry, ms. */
+/** The pauses between the reads of a job that its flow or its parent is about to retry, ms. */
 const PAUSES_MS = [0, 10, 40, 150, 400, 1_400];
 
 type System = Pick<ActorSystem, "readAll" | "ref">;
@@ -42,7 +45,8 @@ export interface RetryInFlowDeps {
   readonly system: System;
   readonly clock: Pick<Clock, "after">;
   readonly read: () => Promise<JobRecord | undefined>;
-  readonly retryAlone: () => Promise<CommandOutcome>;
+  /** With `followUp` if the flow is to be resumed afterwards. */
+  readonly retryAlone: (followUp?: FollowUp) => Promise<CommandOutcome>;
 }
 
 /** The retry of one job that may belong to a flow. Rejects with `Fault`. */
@@ -61,7 +65,7 @@ export async function retryInFlow(
   if (refusal !== undefined) return refusal;
   let record = before;
   if (resumption === undefined || resumption.retry === "first") {
-    const outcome = await retryAlone();
+    const outcome = await retryAlone(resumption && flowFollowUp(id, terms));
     if (outcome.kind !== "done") return outcome;
     warnings.push(...outcome.warnings ?? []);
     if (resumption === undefined) return { ...outcome, warnings };
@@ -78,6 +82,37 @@ export async function retryInFlow(
   if (resumed.kind !== "resumed") return resumed;
   if (resumption.retry === "by-flow" && !outlook.skip) record = await onceRetried(deps, before);
   return { kind: "done", record, warnings };
+}
+
+/** What resumes the flow of this job, once the job has changed. */
+export function flowFollowUp(id: string, terms: RetryOptions): FollowUp {
+  return followUpOf({ jobs: [], flowJob: actorId(id) }, terms);
+}
+
+/** With the terms that it keeps of its request. */
+export function followUpOf(
+  work: Omit<FollowUp, "terms">,
+  { by, onBehalfOf, allowedHandlers, resumesFlow, atMs }: RetryOptions,
+): FollowUp {
+  const given = Object.entries({ by, onBehalfOf, allowedHandlers, resumesFlow, atMs });
+  return { ...work, terms: Object.fromEntries(given.filter(([, value]) => value !== undefined)) };
+}
+
+/** Resumes a flow that has the failure of a job which is no longer failed. Returns warnings. Rejects with `Fault`. */
+export async function resumeAfterRepair(
+  system: System,
+  id: ActorId,
+  terms: RetryOptions,
+): Promise<string[] | Unmet> {
+  const job = ownJob((await system.readAll([id]))[0], terms.onBehalfOf ?? {});
+  if (job === undefined || job.state === "failed" || job.state === "cancelled") return [];
+  const outlook = (await Outlooks.read(system, [id], terms)).of(id, job);
+  if (outlook?.refusal !== undefined) return outlook.refusal;
+  if (outlook?.resumption !== undefined) {
+    const resumed = await resume(system, [{ id, ...outlook.resumption, retry: "done" }], terms);
+    if (resumed.kind !== "resumed") return resumed;
+  }
+  return [...outlook?.warnings ?? []];
 }
 
 /** Asks each flow once, so that it retries parents before their children. Returns the jobs that were not resumed. */
@@ -155,7 +190,7 @@ async function resume(
     ...(by !== undefined && { by }),
     ...(!resumesFlow && { unlessCompensated: true }),
   }).then((answer) => answer.kind === "replied" ? answer : unanswered(answer), unknownAfter);
-  let why = "it didn't answer, so repeat the retry without options";
+  let why = "it didn't answer, and goes on later";
   if (outcome.kind === "replied") {
     if (outcome.reply.kind !== "refused") return { kind: "resumed" };
     why = outcome.reply.why;
@@ -166,8 +201,8 @@ async function resume(
 }
 
 /** Whoever waits for the job after the answer must not get its old failure. It stays failed while a parent runs. */
-async function onceRetried(
-  { read, clock }: RetryInFlowDeps,
+export async function onceRetried(
+  { read, clock }: Pick<RetryInFlowDeps, "read" | "clock">,
   before: JobRecord,
 ): Promise<JobRecord> {
   for (const pauseMs of PAUSES_MS) {

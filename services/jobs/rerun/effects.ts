@@ -33,7 +33,8 @@ const DESCRIPTIONS = {
     "has submitted jobs, which stay. A call without a key and with another payload, even by a " +
     "random id, creates another job",
   "checkpoint": "loses its checkpoint, so its code outside of steps runs from the beginning",
-  "outcome": "has a parent or a flow, which may have gone on with its old outcome",
+  "outcome":
+    "has a parent or a flow, which goes on if it has failed for this job, and may otherwise keep the old outcome",
   "kept-item": "keeps the result of an item that has completed",
   "retried-item": "retries the child job of a failed or cancelled item, with its stored steps",
   "recreated-item": "creates the deleted child job of a failed item again",

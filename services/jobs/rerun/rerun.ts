@@ -8,7 +8,7 @@
  */
 import { waitId } from "../../../actors/job/attempt/waits.ts";
 import { decodeJob, JOB_KIND } from "../../../actors/job/codec.ts";
-import type { AwaitedParents, JobMessage } from "../../../actors/job/messages.ts";
+import type { AwaitedParents, FollowUp, JobMessage } from "../../../actors/job/messages.ts";
 import { isOwn, ownJob } from "../../../actors/job/ownership.ts";
 import type { JobState } from "../../../actors/job/state.ts";
 import { readKeptCalls } from "../../../actors/job/waits/kept_keys_driver.ts";
@@ -65,12 +65,13 @@ export interface RerunDeps extends SharedKeyDeps {
 export async function rerunJob(
   deps: RerunDeps,
   id: string,
-  { fromStep: wish, atMs, parents, awaits, flowDelayMs, ...asked }: RequestedBy & {
+  { fromStep: wish, atMs, parents, awaits, flowDelayMs, followUp, ...asked }: RequestedBy & {
     readonly fromStep: RerunWish;
     readonly atMs: number | undefined;
     readonly parents?: string;
     readonly awaits?: AwaitedParents;
     readonly flowDelayMs?: number;
+    readonly followUp?: FollowUp | undefined;
   },
 ): Promise<CommandOutcome> {
   const { system, clock } = deps;
@@ -94,6 +95,7 @@ export async function rerunJob(
       parents,
       awaits,
       flowDelayMs,
+      followUp,
       asked,
     });
     if (outcome.kind === "done") {
@@ -116,6 +118,7 @@ async function apply(
     parents: string | undefined;
     awaits: AwaitedParents | undefined;
     flowDelayMs: number | undefined;
+    followUp: FollowUp | undefined;
     asked: RequestedBy;
   },
 ): Promise<CommandOutcome> {

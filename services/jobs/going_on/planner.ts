@@ -1,0 +1,261 @@
+/**
+ * Planner: which jobs a repair has to retry, so that the ancestors which have failed for a job go on. It only reads, so
+ * a dry run and the real one agree.
+ *
+ * Intuition: a job's retry runs the children again that it has failed for (waits.W12). So the plain retry of a child is
+ * that of its topmost such ancestor. Only the repair of a fan-out isn't passed down, so those jobs are asked first.
+ * Any other repair changes the job itself, and its ancestors follow one by one.
+ *
+ * Invariant: services.GO2. No ancestor goes on that has begun other work since it got the error, which may be a
+ * compensation, or that the caller may not run.
+ * Not here: doing it (going_on.ts).
+ * @module
+ */
+import { withoutKey } from "../../../actors/job/attempt/keys.ts";
+import { isMarker, waitId } from "../../../actors/job/attempt/waits.ts";
+import { retry } from "../../../actors/job/commands/retry.ts";
+import type { FailedJob } from "../../../actors/job/messages.ts";
+import { isOwn, ownJob } from "../../../actors/job/ownership.ts";
+import type { JobState } from "../../../actors/job/state.ts";
+import { fanOutOfItem } from "../../../actors/job/submitting/child_ids.ts";
+import { causesOf } from "../../../actors/job/waits/failed_calls.ts";
+import type { ActorId } from "../../../runtime/ids.ts";
+import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
+import { isPlainRetry, Outlooks } from "../in_flow/outlook.ts";
+import { readEach } from "../read_each.ts";
+import type { RetryOptions, Unmet } from "../requests.ts";
+import { entriesOf, follows } from "../rerun/entries.ts";
+import { Journal } from "../rerun/journal.ts";
+import { Obstacle } from "../rerun/obstacle.ts";
+import { Standings } from "../standing.ts";
+import { refusalOfUndoneChild } from "../undone_child.ts";
+import { uniqueKeyForecast } from "../unique_retry.ts";
+import { type FanOutRepair, hasFailed, readFanOutRepair, type Subject } from "./fan_out.ts";
+
+type System = Pick<ActorSystem, "read" | "readAll" | "journal">;
+
+/** A job to retry. Deeper ones go first. */
+export interface Stop extends FailedJob {
+  readonly depth: number;
+}
+
+/** What a repair of one job comes to. */
+export interface Plan {
+  /** Those that go on with it, from its parent up. */
+  readonly ancestors: readonly ActorId[];
+  /** Of a plain retry: all jobs to ask, or none if that is just the job. Otherwise the ancestors. */
+  readonly stops: readonly Stop[];
+  /** The jobs whose fan-outs are repaired. */
+  readonly repaired: ReadonlySet<ActorId>;
+  /** The topmost job, if it is in an ordinary flow. */
+  readonly flowJob?: ActorId | undefined;
+  /** An ancestor has been retried, which is about to reach this job. */
+  readonly isUnderWay?: boolean | undefined;
+  readonly warnings: readonly string[];
+}
+
+/** A job's ancestors that can go on, and why the next one can't. */
+interface Line {
+  readonly ancestors: readonly Subject[];
+  readonly compensation?: Unmet & { readonly kind: "refused" };
+  readonly isForbidden?: true;
+  readonly isUnderWay?: boolean | undefined;
+}
+
+/** They name nothing, so a key that may not read gets them too. */
+export const PLAN_WARNINGS = {
+  forbidden:
+    "an ancestor that has failed for this job stays failed, because the key may not run it",
+  compensation: compensationText("an ancestor", "other work", "that ancestor"),
+} as const;
+
+/** For the jobs of one request, or one page of it: relatives share what is read. Its methods reject with `Fault`. */
+export class Planner {
+  readonly #repairs = new Map<ActorId, Promise<FanOutRepair | undefined>>();
+  readonly #below = new Map<ActorId, Promise<readonly Stop[]>>();
+  readonly #refusals = new Map<ActorId, Promise<Unmet | undefined>>();
+
+  constructor(
+    private readonly system: System,
+    private readonly terms: RetryOptions & { readonly nowMs: number },
+    private readonly standings = new Standings(system),
+  ) {}
+
+  /** For a retry with the planner's terms. */
+  of(subject: Subject): Promise<Plan | Unmet> {
+    return isPlainRetry(this.terms) ? this.#ofRetry(subject) : this.ofChange(subject);
+  }
+
+  async #ofRetry(subject: Subject): Promise<Plan | Unmet> {
+    const { ancestors, compensation, ...line } = await this.#lineOf(subject);
+    const path = [subject, ...ancestors];
+    const refusal = await this.#refusalOf(subject, ancestors) ?? compensation;
+    if (refusal !== undefined) return refusal;
+    const repairs: Stop[] = [];
+    for (const [at, one] of path.entries()) {
+      const depth = ancestors.length - at;
+      for (const stop of await this.#repairsFrom(one)) {
+        repairs.push({ ...stop, depth: depth + stop.depth });
+      }
+    }
+    // A parent's retry leaves a cancelled child as it is, if that is detached.
+    const own = path.flatMap((one, at) =>
+      at === ancestors.length || one.job.state === "cancelled" && !one.job.spec.isAttached &&
+          fanOutOfItem(one.id) === undefined
+        ? stopOf(one, ancestors.length - at)
+        : []
+    );
+    const isAlone = ancestors.length === 0 && repairs.length === 0;
+    return {
+      ...planOf(path, line),
+      stops: isAlone ? [] : mergedStops([...repairs, ...own]),
+      repaired: new Set(repairs.map(({ id }) => id)),
+    };
+  }
+
+  /** For a repair that changes the job itself. A compensation only keeps that ancestor from going on. */
+  async ofChange(subject: Subject): Promise<Plan | Unmet> {
+    const { ancestors, compensation, ...line } = await this.#lineOf(subject);
+    const refusal = await this.#refusalOf(subject, ancestors);
+    if (refusal !== undefined) return refusal;
+    const plan = planOf([subject, ...ancestors], line);
+    return {
+      ...plan,
+      stops: ancestors.map((one, at) => stopOf(one, ancestors.length - 1 - at)),
+      repaired: new Set(ancestors.map(({ id }) => id)),
+      warnings: [...plan.warnings, ...compensation ? [PLAN_WARNINGS.compensation] : []],
+    };
+  }
+
+  async #lineOf(subject: Subject): Promise<Line> {
+    const { onBehalfOf = {}, allowedHandlers } = this.terms;
+    const ancestors: Subject[] = [];
+    for (let child = subject;; child = ancestors.at(-1)!) {
+      const { standing, parent, isUnderWay } = await this.standings.of(child.id, child.job);
+      if (standing !== "cause" || !hasFailed(parent!.job)) return { ancestors, isUnderWay };
+      const base = fanOutOfItem(child.id);
+      if (base !== undefined && (await this.#repairOf(parent!))?.base !== base) {
+        return { ancestors };
+      }
+      const isAllowed = allowedHandlers?.includes(parent!.job.spec.name) ?? true;
+      if (!isAllowed || !isOwn(parent!.job, onBehalfOf)) return { ancestors, isForbidden: true };
+      const later = base === undefined && await this.#workAfter(parent!, child.id);
+      if (later) return { ancestors, compensation: compensationOf(subject, parent!.id, later) };
+      ancestors.push(parent!);
+    }
+  }
+
+  /** The name of a step or child that the parent has begun after it got this child's error, other than for another item. */
+  async #workAfter(parent: Subject, child: ActorId): Promise<string | undefined> {
+    const call = waitId(causesOf(parent.job).find((one) => one.child === child)!);
+    const lines = await new Journal(this.system, parent).outlines().catch((error) => {
+      if (error instanceof Obstacle) return [];
+      throw error;
+    });
+    // The error of an earlier try of the call was followed by its retry.
+    const last = lines.findLastIndex((line) => "wait" in line && waitId(line.wait) === call);
+    const entries = entriesOf(
+      parent.job,
+      lines.filter((line, at) => at === last || !("wait" in line && waitId(line.wait) === call)),
+    );
+    const own = entries.find(({ id }) => id === call);
+    const later = own && entries.find((one) => {
+      const isOtherItem = own.key !== undefined && (one.key ?? own.key) !== own.key;
+      return one.kind !== "sleep" && one.kind !== "signal" && !isMarker(one.name) &&
+        !isOtherItem && follows(one, own);
+    });
+    return later && withoutKey(later.name);
+  }
+
+  /** What would keep the topmost ancestor from its retry. */
+  async #refusalOf(subject: Subject, ancestors: readonly Subject[]): Promise<Unmet | undefined> {
+    const top = ancestors.at(-1);
+    const undone = await refusalOfUndoneChild(this.system, subject.id, this.terms);
+    if (undone !== undefined || top === undefined) return undone;
+    const refusal = await this.#refusals.getOrInsertComputed(top.id, () => this.#ownRefusalOf(top));
+    if (refusal?.kind !== "refused") return refusal;
+    const { why, general = why } = refusal;
+    return {
+      ...refusal,
+      state: subject.job.state,
+      why: `its ancestor ${top.id} has failed for it, and can't go on: ${why}`,
+      general: `an ancestor has failed for it, and can't go on: ${general}`,
+    };
+  }
+
+  async #ownRefusalOf({ id, job }: Subject): Promise<Unmet | undefined> {
+    const { system, terms: { nowMs, onBehalfOf = {}, allowedHandlers, resumesFlow } } = this;
+    const { reply } = retry(job, { id, nowMs });
+    if (reply?.kind === "refused") return reply;
+    const terms = {
+      onBehalfOf,
+      ...allowedHandlers && { allowedHandlers },
+      ...resumesFlow && { resumesFlow },
+    };
+    return (await Outlooks.read(system, [id], terms)).of(id, job)?.refusal ??
+      await uniqueKeyForecast(system, { onBehalfOf, nowMs })(id, job);
+  }
+
+  #repairOf(subject: Subject): Promise<FanOutRepair | undefined> {
+    const read = () => readFanOutRepair(this.system, subject, this.terms.nowMs);
+    return this.#repairs.getOrInsertComputed(subject.id, read);
+  }
+
+  /** The jobs with a fan-out to repair, among this one and those that it has failed for. Depths count from it. */
+  #repairsFrom(subject: Subject): Promise<readonly Stop[]> {
+    return this.#below.getOrInsertComputed(subject.id, async () => {
+      if (await this.#repairOf(subject)) return [stopOf(subject, 0)];
+      // After undos it gets new children.
+      if (subject.job.state === "failed" && subject.job.waits?.undos) return [];
+      const stops: Stop[] = [];
+      const children = causesOf(subject.job).map(({ child }) => child!);
+      for await (const stored of readEach(this.system, children)) {
+        const job = ownJob(stored, this.terms.onBehalfOf ?? {});
+        const below = job?.state === "failed"
+          ? await this.#repairsFrom({ id: stored.id, job })
+          : [];
+        stops.push(...below.map((stop) => ({ ...stop, depth: stop.depth + 1 })));
+      }
+      return stops;
+    });
+  }
+}
+
+/** Each once, in the order in which they are retried. */
+export function mergedStops(stops: readonly Stop[]): Stop[] {
+  return [...new Map(stops.map((stop) => [stop.id, stop])).values()]
+    .sort((one, other) => other.depth - one.depth);
+}
+
+/** Tells one failure of a job from its others (job.FU1). */
+export function failureOf({ finishedAtMs, maxAttempts, run = 1 }: JobState): string {
+  return `${finishedAtMs} ${maxAttempts} ${run}`;
+}
+
+function stopOf({ id, job }: Subject, depth: number): Stop {
+  return { id, failure: failureOf(job), depth };
+}
+
+function planOf(
+  path: readonly Subject[],
+  { isForbidden, isUnderWay }: Pick<Line, "isForbidden" | "isUnderWay">,
+): Omit<Plan, "stops" | "repaired"> {
+  const top = path.at(-1)!;
+  return {
+    ancestors: path.slice(1).map(({ id }) => id),
+    flowJob: top.job.spec.flowId === undefined ? undefined : top.id,
+    isUnderWay,
+    warnings: isForbidden ? [PLAN_WARNINGS.forbidden] : [],
+  };
+}
+
+function compensationOf({ job: { state } }: Subject, id: ActorId, later: string) {
+  const why = compensationText(`its ancestor ${id}`, JSON.stringify(later), `the job ${id}`);
+  return { kind: "refused", state, why, general: PLAN_WARNINGS.compensation } as const;
+}
+
+function compensationText(who: string, later: string, whom: string): string {
+  return `${who} has failed for this job and then begun ${later}, which may be a compensation, ` +
+    "so it doesn't go on by itself. Only if you have reversed that, or it does no harm, retry " +
+    `${whom}, which finishes this job too`;
+}
