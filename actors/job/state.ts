@@ -198,6 +198,8 @@ export interface JobState {
   readonly dismissed?: true;
   /** It has failed, and its parent has not failed for it (waits/handled.ts). */
   readonly handled?: true;
+  /** The jobs that `onFailure` has created for its latest `FAILURE_JOBS_KEPT_MAX` failures, so that a purge finds them. */
+  readonly failureJobs?: readonly ActorId[];
   /** Ids of the jobs that it submitted with its success, or when it last continued; absent: none. */
   readonly submitted?: readonly string[];
   /** For each of those that has some, until the first rerun. */
@@ -249,6 +251,8 @@ export type ServiceLevel = "start" | "finish" | "success";
 export const LOG_STREAM = "log";
 /** Recorded attempts of a job; older ones are dropped, but still counted. */
 export const ATTEMPTS_KEPT_MAX = 20;
+/** Remembered jobs of `onFailure`. If a job has so many, a purge searches for them. */
+export const FAILURE_JOBS_KEPT_MAX = 5;
 /** Lost attempts of one job before it fails as poison. */
 export const LOST_ATTEMPTS_MAX = 3;
 

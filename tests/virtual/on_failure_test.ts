@@ -1,5 +1,6 @@
 /** A handler's `onFailure`, alone and beside the other options (job.OF1, job.OF2). */
 import assert from "node:assert/strict";
+import { FAILURE_JOBS_KEPT_MAX } from "../../actors/job/state.ts";
 import { VALUE_BYTES_MAX } from "../../actors/job/value_limit.ts";
 import type { JobDefinition, JobFailure } from "../../mod.ts";
 import { createTestNode } from "../../testing.ts";
@@ -224,6 +225,17 @@ Deno.test("a failed list is one failure, and a handler that collects gets a list
   for (const item of [1, 2, 3]) await client.submit("charge", item);
   await node.pass("1m");
   assert.deepEqual(only(only(told) as unknown as JobFailure[]).payload, [1, 2, 3]);
+});
+
+Deno.test("a purge with descendants deletes its copy of the payload too", async () => {
+  for (const retries of [0, 1, FAILURE_JOBS_KEPT_MAX]) {
+    const { node, charge, notices } = shop();
+    const job = await charge();
+    for (let done = 0; done < retries; done++) await job.retry().then(() => node.pass("1s"));
+    assert.equal((await notices()).length, retries + 1);
+    await job.purge({ descendants: true });
+    assert.deepEqual(await notices(), []);
+  }
 });
 
 Deno.test("the largest payload arrives whole", async () => {

@@ -12,8 +12,8 @@
 import { draftsOfJob } from "../../deadline/job_drafts.ts";
 import { countsAsFailed } from "../deadlines/cancel_time.ts";
 import type { JobSpec } from "../spec.ts";
-import type { JobState } from "../state.ts";
-import { type JobChange, type JobStep, withInserts, withLogLine } from "../step.ts";
+import { FAILURE_JOBS_KEPT_MAX, type JobState } from "../state.ts";
+import { type JobChange, type JobStep, withInserts, withLogLine, withState } from "../step.ts";
 import type { Submission } from "../submitting/submission.ts";
 import { specOfChild } from "../submitting/submission_drafts.ts";
 
@@ -52,7 +52,9 @@ export function createFailureJob(
     payload: collect === false ? `[${failure}]` : failure,
     failedHandlers,
   };
-  const created = withInserts(step, draftsOfJob(made, { id: planned.id, nowMs }));
+  const failureJobs = [...job.failureJobs ?? [], planned.id].slice(-FAILURE_JOBS_KEPT_MAX);
+  const noted = withState(step, { ...job, failureJobs });
+  const created = withInserts(noted, draftsOfJob(made, { id: planned.id, nowMs }));
   return withLogLine(created, log(`created the job ${planned.id} of ${name}`));
 }
 

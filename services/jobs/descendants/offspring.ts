@@ -1,5 +1,6 @@
 /**
- * Offspring: where to find the jobs that a job has created: its children, its undos, and those that it has submitted.
+ * Offspring: where to find the jobs that a job has created: its children, its undos, those of `onFailure`, and
+ * those that it has submitted.
  *
  * Intuition: there is no index by parent, which every child would pay for. A job's own records have their ids. If it has
  * begun anew, and so has forgotten some, the store is searched for jobs that name it as their parent.
@@ -9,7 +10,7 @@ import { readJournal } from "../../../actors/job/attempt/journal_driver.ts";
 import { decodeLine, stepStream } from "../../../actors/job/attempt/step_journal.ts";
 import type { FanOutResult } from "../../../actors/job/attempt/waits.ts";
 import { JOB_KIND, label } from "../../../actors/job/codec.ts";
-import type { JobState } from "../../../actors/job/state.ts";
+import { FAILURE_JOBS_KEPT_MAX, type JobState } from "../../../actors/job/state.ts";
 import { submitterText } from "../../../actors/job/stored/body.ts";
 import { companionId } from "../../../actors/job/submitting/ids.ts";
 import { RELAY_HANDLER } from "../../../actors/job/submitting/relay.ts";
@@ -31,11 +32,12 @@ export interface StoredJob {
 
 /** False: the job has surely created none. */
 export function mayHaveOffspring(job: JobState): boolean {
-  return job.waits !== undefined || Boolean(job.submitted?.length) || hasForgotten(job);
+  return (job.waits ?? job.failureJobs) !== undefined || Boolean(job.submitted?.length) ||
+    hasForgotten(job);
 }
 
-function hasForgotten({ run, waits }: JobState): boolean {
-  return (run ?? waits?.undoRounds) !== undefined;
+function hasForgotten({ run, waits, failureJobs }: JobState): boolean {
+  return (run ?? waits?.undoRounds) !== undefined || failureJobs?.length === FAILURE_JOBS_KEPT_MAX;
 }
 
 /** Lists them among other jobs: an id that a handler has chosen may have been taken. Rejects with `Fault`. */
@@ -72,7 +74,7 @@ function searchOf(
 
 /** Undefined: its journal doesn't tell them all. */
 async function recordedIds(system: System, { id, job }: StoredJob): Promise<IdRange[] | undefined> {
-  const { submitted = [], waits } = job;
+  const { submitted = [], failureJobs = [], waits } = job;
   const ranges = new Map<ActorId, IdRange>();
   const add = (id: ActorId | undefined, items?: number) => {
     if (id !== undefined) ranges.set(id, { id, ...(items !== undefined && { items }) });
@@ -94,6 +96,6 @@ async function recordedIds(system: System, { id, job }: StoredJob): Promise<IdRa
   if (unread > 0) return undefined;
   for (const { child, fanOut } of waits?.open ?? []) add(child, fanOut?.created);
   for (const { jobId } of waits?.undos ?? []) add(jobId);
-  for (const one of submitted) add(actorId(one));
+  for (const one of [...submitted, ...failureJobs]) add(actorId(one));
   return [...ranges.values()];
 }
