@@ -5,6 +5,7 @@
  * @module
  */
 import { fingerprint } from "../../actors/alert/ids.ts";
+import { COMPENSATED } from "../../actors/flow/resume.ts";
 import { readJournal } from "../../actors/job/attempt/journal_driver.ts";
 import { decodeLine, stepStream } from "../../actors/job/attempt/step_journal.ts";
 import { isRepetition, whyNoCompletion } from "../../actors/job/commands/complete.ts";
@@ -18,6 +19,7 @@ import { ifReadable } from "../../runtime/unreadable.ts";
 import { NEEDS_UPGRADE, type VersionGate } from "../versions/version_gate.ts";
 import { followUpOfPlan } from "./going_on/going_on.ts";
 import { Planner } from "./going_on/planner.ts";
+import { Outlooks } from "./in_flow/outlook.ts";
 import { flowFollowUp } from "./in_flow/resume.ts";
 import type { CompletionRequest, Unmet } from "./requests.ts";
 import { Standings } from "./standing.ts";
@@ -72,15 +74,18 @@ export async function prepareCompletion(
         "signal, complete or cancel the parent instead",
     );
   }
-  const warnings = standing === "counted"
-    ? [
-      `${whom} keeps the failure that it has stored. A fan-out takes the result when it is repaired with --only-failed`,
-    ]
-    : [];
-  const plan = await new Planner(system, { ...request, nowMs: clock.wallMs() }).ofChange({
-    id,
-    job,
-  });
+  const outlook = (await Outlooks.read(system, [id], request)).of(id, job);
+  if (outlook?.refusal?.kind === "refused" && outlook.refusal.why === COMPENSATED) {
+    return refusal(
+      "its flow has started a compensation for it, so a result would report work that was taken " +
+        "back: submit a new flow instead, and dismiss this failure",
+    );
+  }
+  const kept = `${whom} keeps the failure that it has stored. A fan-out takes the result when it ` +
+    "is repaired with --only-failed";
+  const warnings = standing === "counted" ? [kept] : [];
+  const planner = new Planner(system, { ...request, nowMs: clock.wallMs() });
+  const plan = await planner.ofChange({ id, job });
   if ("kind" in plan) return plan;
   const followUp = followUpOfPlan(plan, request) ?? (plan.flowJob && flowFollowUp(id, request));
   return { message: { ...message, followUp }, followUp, warnings: [...warnings, ...plan.warnings] };

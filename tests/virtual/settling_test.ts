@@ -440,3 +440,100 @@ Deno.test("a flow goes on with the result of a job that was completed by hand", 
     assert.equal((await client.flows.get(flow.id)).state, "completed");
   }
 });
+
+Deno.test("the ancestors that have failed, or are held, for a job go on when it is completed", async () => {
+  for (const exhausted of ["fail", "hold"] as const) {
+    const { shop, run, first, pass, inbox } = billing({
+      charge: ONCE,
+      more: {
+        order: (ctx) => ctx.call("pay", null, { retry: { exhausted } }),
+        pay: (ctx) => ctx.call("charge", null),
+      },
+    });
+    const order = await run("order");
+    await (await first("charge")).complete("seen");
+    await pass();
+    assert.deepEqual([await order.result(), shop.done, await inbox()], ["seen", ["charge"], []]);
+  }
+});
+
+Deno.test("a held invoice is neither voided nor charged again when its failed payment is completed", async () => {
+  const { shop, run, first, pass } = billing({ invoice: { retry: HOLD }, charge: ONCE });
+  const invoice = await run("invoice");
+  await (await first("charge")).complete("seen");
+  await pass();
+  assert.deepEqual([await invoice.result(), shop.done], ["seen", ["book", "charge", "mail"]]);
+});
+
+Deno.test("a child whose error its parent has caught can't be completed", async () => {
+  const { run, first } = billing({
+    charge: ONCE,
+    more: { dunning: (ctx) => ctx.call("charge", null).catch(() => ctx.sleep("3d")) },
+  });
+  await run("dunning");
+  await assert.rejects((await first("charge")).complete(1), /has got its error and gone on/);
+});
+
+Deno.test("a flow goes on from a failed job that is completed, unless it has compensated", async () => {
+  for (const upfront of [false, true]) {
+    const { shop, client, first, pass } = billing({ charge: ONCE });
+    const jobs = [
+      { key: "a", job: { name: "charge" } },
+      { key: "b", job: { name: "void" }, dependsOn: ["a"] },
+    ].map((node) => upfront ? { ...node, jobId: node.key } : node);
+    const flow = await client.flows.submit({ jobs, upfront });
+    await pass();
+    await (await first("charge")).complete(1);
+    await pass();
+    assert.deepEqual([(await client.flows.get(flow.id)).state, shop.done], ["completed", [
+      "charge",
+      "void",
+    ]]);
+  }
+  const { client, first, pass } = billing({ charge: ONCE });
+  await client.flows.submit({
+    jobs: [
+      { key: "a", job: { name: "charge" } },
+      { key: "b", job: { name: "void" }, dependsOn: [{ key: "a", onFailure: "compensate" }] },
+    ],
+  });
+  await pass();
+  await assert.rejects((await first("charge")).complete(1), /compensat/);
+});
+
+Deno.test("a held job gets no failure job, and is rerun from a step", async () => {
+  const { shop, run, pass } = billing({
+    invoice: { retry: HOLD, onFailure: "void" },
+    charge: ONCE,
+  });
+  const invoice = await run("invoice");
+  assert.deepEqual(shop.done, ["book", "charge"]);
+  shop.error = null;
+  await invoice.retry({ fromStep: "charge" });
+  await pass();
+  assert.deepEqual([await invoice.result(), shop.done], ["paid", [
+    "book",
+    "charge",
+    "charge",
+    "mail",
+  ]]);
+});
+
+Deno.test("a fan-out that has failed its parent goes on when its last failed item is completed", async () => {
+  const { shop, client, run, all, pass } = billing({
+    charge: ONCE,
+    more: {
+      async each(ctx) {
+        if ((await ctx.callEach("charge", [1, 2])).failed > 0) throw fatal("some have failed");
+        return "all paid";
+      },
+    },
+  });
+  const parent = await run("each");
+  for (const { id } of await all("charge")) {
+    assert.equal(await stateOf(parent), "failed");
+    await client.job(id).complete("seen");
+    await pass();
+  }
+  assert.deepEqual([await parent.result(), shop.done], ["all paid", ["charge", "charge"]]);
+});
