@@ -18,7 +18,6 @@ import { changeOf, entriesOf, type Entry, type Use } from "./entries.ts";
 import { keyOf } from "../../actors/job/attempt/keys.ts";
 import {
   addedKey,
-  changedKeys,
   keyAfterCheckpoint,
   otherWay,
   repeatedKey,
@@ -156,6 +155,11 @@ export class ReplayGuard {
     return true;
   }
 
+  /** What speaks against work that breaks no rule. A real attempt goes on with it. */
+  protected doubtAbout(_work: Work): ReplayMismatchError | undefined {
+    return undefined;
+  }
+
   /** The entries that the replay has yet to reach, and that no checkpoint may skip. */
   #unreached(): readonly Entry[] {
     return this.#required = (this.#required ?? this.entries)
@@ -206,28 +210,11 @@ export class ReplayGuard {
     );
     if (fork !== undefined) return otherWay(fork.failed, fork.next);
     const entry = this.#passedOver(work);
-    if (entry === undefined) return "name" in work ? this.#changedKeys(work) : undefined;
+    if (entry === undefined) return this.doubtAbout(work);
     const isAccepted = work.kind !== "end" &&
       this.#acceptance?.letsPass("name" in work ? work : undefined, entry);
     if (isAccepted) return undefined;
     return this.#hasGotKey(entry) ? addedKey(entry) : unreached(entry);
-  }
-
-  /**
-   * A loop with waits that begins with a new key, before it has reached any of its entries. JavaScript has no collection
-   * whose order changes by itself, so the same code would have begun with the same item.
-   */
-  #changedKeys(work: Pick<Use, "kind" | "name">): ReplayMismatchError | undefined {
-    const key = keyOf(work.name);
-    if (key === undefined || this.#unreached().length === 0) return undefined;
-    const keyed = this.entries.filter((entry) => entry.key !== undefined);
-    if (keyed.every(({ kind }) => kind === "step")) return undefined;
-    const named = keyed.filter((entry) => changeOf(entry) === changeOf(work));
-    const loop = named.length > 0 ? named : keyed;
-    if (loop.some((entry) => this.hasReached(entry))) return undefined;
-    const isKnown = [...keyed, ...this.#parts.tries].some(({ name }) => keyOf(name) === key);
-    const first = isKnown ? undefined : this.#unreached().find((entry) => loop.includes(entry));
-    return first && changedKeys(work, first);
   }
 
   /** Tells whether the handler uses this entry's name with a key, as no earlier attempt has. */

@@ -66,8 +66,8 @@ export function changedKeys(work: Pick<Use, "kind" | "name">, stored: Use): Repl
   return new ReplayMismatchError(
     `${MISFIT} it would go on with a new key, in ${titleOf(work)}, without having come to ` +
       `${titleOf(stored)} or any other stored key, so their work may be done again. Restore the ` +
-      "job's keys and put the change behind ctx.patched, or accept the change. If the code is the " +
-      "same, read the loop's items in a step",
+      "job's keys and put the change behind ctx.patched. If the keys are the same, sort " +
+      "the loop's items",
     changeOf(stored),
   );
 }

@@ -10,7 +10,9 @@ import { POSTPONED_NAME } from "../../actors/job/attempt/postponement.ts";
 import { suspension } from "../../actors/job/attempt/suspension.ts";
 import { BACKOFF } from "../../actors/job/attempt/waits.ts";
 import { never } from "../waits/watched.ts";
+import { changeOf } from "./entries.ts";
 import { type GuardParts, ReplayGuard, type Work } from "./guard.ts";
+import { changedKeys, type ReplayMismatchError } from "./mismatches.ts";
 
 /** The `code` of an error that says why a trial can't judge its job. */
 export const TRIAL_SKIPPED = "TRIAL_SKIPPED";
@@ -29,11 +31,13 @@ const UNDECIDED: AttemptOutcome = {
 
 export class TrialGuard extends ReplayGuard {
   readonly #deliveries: GuardParts["deliveries"];
+  readonly #tries: GuardParts["tries"];
   readonly #end: (outcome: AttemptOutcome) => void;
 
   constructor(parts: GuardParts, end: (outcome: AttemptOutcome) => void) {
     super(parts);
     this.#deliveries = parts.deliveries;
+    this.#tries = parts.tries;
     this.#end = end;
   }
 
@@ -49,6 +53,20 @@ export class TrialGuard extends ReplayGuard {
     const names = keyed.length > 0 ? keyed : [""];
     if (names.every((name) => super.before({ kind: "sleep", name }) === undefined)) this.#stop();
     return false;
+  }
+
+  /** A loop that begins with a new key, before it has reached any of its entries. Its keys may only have another order. */
+  protected override doubtAbout(work: Work): ReplayMismatchError | undefined {
+    if (!("name" in work) || this.hasResumed) return undefined;
+    const key = keyOf(work.name);
+    const keyed = this.entries.filter((entry) => entry.key !== undefined);
+    const isNew = ![...keyed, ...this.#tries].some(({ name }) => keyOf(name) === key);
+    if (key === undefined || !isNew) return undefined;
+    const named = keyed.filter((entry) => changeOf(entry) === changeOf(work));
+    const loop = named.length > 0 ? named : keyed;
+    if (loop.some((entry) => this.hasReached(entry))) return undefined;
+    const first = loop.find(({ isOptional }) => !isOptional);
+    return first && changedKeys(work, first);
   }
 
   async #stopAfter(fits: Promise<void> | undefined): Promise<void> {

@@ -75,6 +75,8 @@ Deno.test("a trial judges edits, and does no work", async () => {
     ["a:1 ?ok:1", "b:2 ?ok:2", /^1 strays.*new key.*"a \[key 1\]"/],
     ["x a:1 ?ok:1", "x a:2 ?ok:2", /^1 strays.*new key/],
     ["x:7 a:1 ?ok:1", "x:7 a:2 ?ok:2", /^1 strays.*new key/],
+    ["a:1 ?ok:1", "?ok:2", /^1 strays.*new key/],
+    ["a:1 ?ok:1", "a:1 a:2 ?ok:2", /^0 skipped: its keys/],
     ["a:1 b:1 ?ok:1", "a:1 a:2 b:1 ?ok:1", /^0 skipped: its keys/],
     ["a:1 ?ok", "a:2 ?ok", /^1 strays.*signal "ok"/],
     ["a:1 ?ok:1", "?ok:1", /^1 strays.*"a \[key 1\]"/],
