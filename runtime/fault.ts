@@ -58,6 +58,13 @@ export class LockFault extends Fault {
   }
 }
 
+/** Its `advice` is written for the sender of the request, and names no file or host. */
+export class AdvisedFault extends Fault {
+  constructor(op: string, code: "timeout" | "overloaded", readonly advice: string) {
+    super(op, code, { message: advice });
+  }
+}
+
 /** Raised by {@link invariant}: a bug of ours, never a user's mistake. */
 export class InvariantError extends Error {
   override readonly name = "InvariantError";

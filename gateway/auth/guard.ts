@@ -175,12 +175,12 @@ function orSignIn(refusal: Problem, signIn: SignIn | undefined): Problem {
   return signIn === undefined ? refusal : signInFirst(refusal.detail, { invalid: true });
 }
 
-/** The refusal of a request that comes too early; null: it is in time. */
 /** The name of one of a key's further buckets. */
 function bucketOf({ name }: Principal, purpose: string): string {
   return JSON.stringify([name, purpose]);
 }
 
+/** The refusal of a request that comes too early; null: it is in time. */
 function rateLimitProblem(limited: RateExceeded | null): Problem | null {
   if (limited === null) return null;
   const { rate: { requests, perMs }, retryAfterMs } = limited;

@@ -5,7 +5,7 @@
  * status, title, `Retry-After` and `Allow` cannot disagree.
  * @module
  */
-import { type Fault, LockFault } from "../../runtime/fault.ts";
+import { AdvisedFault, type Fault, LockFault } from "../../runtime/fault.ts";
 import { WRITES_PENDING_MAX } from "../../runtime/limits.ts";
 import { riskOf } from "../../runtime/data_loss.ts";
 import { RETRY_AFTER_S } from "../limits.ts";
@@ -128,6 +128,9 @@ const STORE_LIMITS =
 /** What a {@link Fault} means to clients. Its message stays inside: it may name files and hosts. */
 export function faultProblem(fault: Fault): Problem {
   if (fault.op === "node.clock") return goElsewhere(fault.message);
+  if (fault instanceof AdvisedFault) {
+    return new Problem(fault.ambiguous ? "unknown-outcome" : "overloaded", fault.advice);
+  }
   const risk = riskOf(fault);
   if (risk !== undefined) {
     return new Problem("unavailable", `the store could lose jobs; nothing was accepted. ${risk}`);

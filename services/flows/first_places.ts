@@ -19,7 +19,7 @@ import type { IsOrdered } from "../../actors/order/turns.ts";
 import { delay } from "../../runtime/async.ts";
 import { reportIfBug } from "../../runtime/caught_bug.ts";
 import type { Clock } from "../../runtime/clock.ts";
-import { Fault } from "../../runtime/fault.ts";
+import { AdvisedFault } from "../../runtime/fault.ts";
 import type { ActorId } from "../../runtime/ids.ts";
 import { ATOMIC_INSERTS_MAX } from "../../runtime/limits.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
@@ -36,7 +36,8 @@ export interface FirstPlacesDeps {
 const PAUSES_MS = [5, 10, 20, 40, 80, 160, 320, 640, 1_280, 1_280, 1_280];
 
 const WITHOUT_PLACES = "the flow is stored, but some of its first jobs have no place in their " +
-  "ordered keys yet: repeat the request before you submit jobs that must follow them";
+  "ordered keys yet. Before you submit jobs that must follow them, repeat the request with its " +
+  "Idempotency-Key. If it has none, wait until those jobs have started";
 
 /** (flow.FP1) Rejects with a `Fault` whose outcome is unknown, so that the client asks again. */
 export async function takeFirstPlaces(
@@ -57,7 +58,7 @@ export async function takeFirstPlaces(
     : areReleased(deps, id, first.map(({ at }) => at));
   // The flow is stored, so a fault must not look like a refusal.
   if (await placing.catch(reportIfBug)) return;
-  throw new Fault("flow.submit", "timeout", { message: WITHOUT_PLACES });
+  throw new AdvisedFault("flow.submit", "timeout", WITHOUT_PLACES);
 }
 
 async function areReleased(

@@ -1,17 +1,32 @@
 /**
  * AskJob: sends a job a user's command, which a full store refuses if it brings new data (store.S9).
+ *
+ * A purged job counts as missing, although its row may stay for minutes (job.TS2).
  * @module
  */
-import { JOB_KIND, label } from "../../actors/job/codec.ts";
+import { isPurged, JOB_KIND, label } from "../../actors/job/codec.ts";
 import type { JobMessage, JobReply } from "../../actors/job/messages.ts";
 import type { AskOutcome } from "../../runtime/actor/behaviour.ts";
 import { Fault } from "../../runtime/fault.ts";
 import type { ActorId } from "../../runtime/ids.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 
+type System = Pick<ActorSystem, "ref" | "readAll">;
+
 /** Rejects with a `Fault`. */
 export async function askJob(
-  system: Pick<ActorSystem, "ref" | "readAll">,
+  system: System,
+  id: ActorId,
+  message: JobMessage,
+): Promise<AskOutcome<JobReply>> {
+  const outcome = await askWithinRoom(system, id, message);
+  const isGone = outcome.kind === "replied" && outcome.reply.kind === "refused" &&
+    isPurged(outcome.snapshot);
+  return isGone ? { ...outcome, reply: { kind: "missing" } } : outcome;
+}
+
+async function askWithinRoom(
+  system: System,
   id: ActorId,
   message: JobMessage,
 ): Promise<AskOutcome<JobReply>> {

@@ -21,6 +21,7 @@ import { type ActorId, actorId } from "../../runtime/ids.ts";
 import { SWEEP_ACTORS_MAX } from "../../runtime/limits.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
+import { askJob } from "./ask_job.ts";
 import { mapConcurrently } from "./concurrently.ts";
 import { readEach } from "./read_each.ts";
 import type { Unmet } from "./requests.ts";
@@ -135,8 +136,7 @@ async function purge(
   id: ActorId,
   onBehalfOf: OnBehalfOf | undefined,
 ): Promise<PurgeOutcome> {
-  const ref = system.ref<JobMessage, JobReply>(JOB_KIND, id);
-  const outcome = await ref.ask({ kind: "purge", ...(onBehalfOf && { onBehalfOf }) });
+  const outcome = await askJob(system, id, { kind: "purge", ...(onBehalfOf && { onBehalfOf }) });
   if (outcome.kind !== "replied") return unanswered(outcome);
   const { reply } = outcome;
   if (reply.kind === "refused" || reply.kind === "missing") return reply;

@@ -5,8 +5,6 @@
 import { readJournal } from "../../actors/job/attempt/journal_driver.ts";
 import { keyOf, withoutKey } from "../../actors/job/attempt/keys.ts";
 import { decodeLine } from "../../actors/job/attempt/step_journal.ts";
-import { JOB_KIND } from "../../actors/job/codec.ts";
-import type { JobMessage, JobReply } from "../../actors/job/messages.ts";
 import { staleWarning } from "../../actors/job/waits/signal_keys.ts";
 import { unanswered } from "../../runtime/actor/unanswered.ts";
 import { sha256 } from "../../runtime/builtin_module_driver.ts";
@@ -14,17 +12,18 @@ import { reportIfBug } from "../../runtime/caught_bug.ts";
 import type { ActorId } from "../../runtime/ids.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { ifReadable } from "../../runtime/unreadable.ts";
+import { askJob } from "./ask_job.ts";
 import type { DropOutcome, SignalChoice, SignalOutcome, SignalRequest } from "./service.ts";
 import { isJobId } from "./submit/job_ids.ts";
 
 export async function sendSignal(
-  system: Pick<ActorSystem, "ref" | "journal">,
+  system: Pick<ActorSystem, "ref" | "readAll" | "journal">,
   id: string,
   { name, body, key, waitKey, onBehalfOf }: SignalRequest,
 ): Promise<SignalOutcome> {
   if (!isJobId(id)) return { kind: "missing" };
   const request = waitKey === undefined ? body : `${body}\n${waitKey}`;
-  const outcome = await system.ref<JobMessage, JobReply>(JOB_KIND, id).ask({
+  const outcome = await askJob(system, id, {
     kind: "signal",
     name,
     body,
@@ -70,13 +69,12 @@ async function hasEnded(
 }
 
 export async function dropSignals(
-  system: Pick<ActorSystem, "ref">,
+  system: Pick<ActorSystem, "ref" | "readAll">,
   id: string,
   choice: SignalChoice,
 ): Promise<DropOutcome> {
   if (!isJobId(id)) return { kind: "missing" };
-  const outcome = await system.ref<JobMessage, JobReply>(JOB_KIND, id)
-    .ask({ kind: "drop-signals", ...choice });
+  const outcome = await askJob(system, id, { kind: "drop-signals", ...choice });
   if (outcome.kind !== "replied") return unanswered(outcome);
   const { reply } = outcome;
   if (reply.kind === "refused" || reply.kind === "missing") return reply;

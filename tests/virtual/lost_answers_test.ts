@@ -508,3 +508,24 @@ Deno.test("the repetition of a merged try isn't refused for another handler's jo
     assert.deepEqual(node.runs, [hasRun ? "merged" : "first"]);
   }
 });
+
+Deno.test("a purged job that keeps its id is missing, and says why its id is refused once", async () => {
+  const node = setup({ pause: "0s" });
+  node.mishaps.push(requestLost);
+  const job = await node.client.submit("work", 1, { id: "own" });
+  await runAndPurge(node);
+  const commands = [
+    () => job.cancel(),
+    () => job.retry(),
+    () => job.purge(),
+    () => job.signal("a"),
+  ];
+  for (const command of commands) await assert.rejects(command(), { status: 404 });
+  const client = createClient({
+    url: "http://localhost",
+    fetch: (input, init) => node.time.fetch(new Request(input, init)),
+    attempts: 1,
+  });
+  const refusal = { status: 503, message: /delayed original.*send it again/ };
+  await assert.rejects(client.submit("work", 2, { id: "own" }), refusal);
+});

@@ -359,7 +359,8 @@ Deno.test("an upfront flow is accepted only when its first job has its place (fl
         headers: { "content-type": "application/json", "idempotency-key": "k" },
         body: JSON.stringify({ upfront: true, jobs }),
       });
-      assert.equal(answer.status, status, await answer.text());
+      const text = await answer.text();
+      assert.deepEqual([answer.status, text.includes("have no place")], [status, status === 504]);
     }
     await client.submit("greet", null, { ...KEY, id: "later" });
     assert.equal(decodeJob((await system.read(actorId("later")))!).turn?.isHeld, true);

@@ -10,7 +10,7 @@
 import { JOB_KIND, mayKeepId, PURGED_EXPIRE_AT_MS } from "../../../actors/job/codec.ts";
 import type { JobMessage, JobReply } from "../../../actors/job/messages.ts";
 import { delay } from "../../../runtime/async.ts";
-import { Fault } from "../../../runtime/fault.ts";
+import { AdvisedFault } from "../../../runtime/fault.ts";
 import type { ActorId } from "../../../runtime/ids.ts";
 import { sweepPurged } from "../purge.ts";
 import type { SubmissionDeps } from "./needs.ts";
@@ -22,7 +22,7 @@ const LOOKS_MAX = 10;
 const PAUSE_MS = 20;
 
 const MAY_BE_LATE = "a retried request has just had a job with this id or idempotency key, and " +
-  "this may be its delayed original. If it is a new submission, send it again";
+  "this may be its delayed original, so nothing was accepted. If it is a new submission, send it again";
 
 /** Tells whether the id is free now. `triedAtMs`: as in `Naming`. Rejects with `Fault`. */
 export async function freeId(
@@ -47,7 +47,7 @@ export async function freeId(
         asked.snapshot.index.expireAtMs !== PURGED_EXPIRE_AT_MS;
       if (isKept) return false;
       if (keepsId && triedAtMs === undefined && expireAtMs > clock.wallMs()) {
-        throw new Fault("job.submit", "overloaded", { message: MAY_BE_LATE }); // (submit.F3)
+        throw new AdvisedFault("job.submit", "overloaded", MAY_BE_LATE); // (submit.F3)
       }
     }
     if (found.createdAtMs === clock.wallMs()) await delay(1, { clock }); // (submit.F2)
