@@ -137,3 +137,17 @@ for (const first of ["call", "step"]) {
     assert.deepEqual(charged(), [["invoice 1", "invoice 2"]]);
   });
 }
+
+Deno.test("a retry after undos runs a child that failed beside an undone step, before its job was cancelled", async () => {
+  const { start, pass, done } = rerunNode({}, ({ step, after }) => ({
+    async main(ctx) {
+      const book = step(ctx, "book", { undo: "undo", work: () => after(500) });
+      await Promise.allSettled([book, ctx.call("declined"), ctx.waitFor("go")]);
+    },
+    declined: (ctx) => step(ctx, "declined", { work: decline }),
+  }));
+  const job = await start();
+  await job.cancel().then(() => pass("1s"));
+  await job.retry().then(() => pass("1s"));
+  assert.equal(done.filter((one) => one === "declined").length, 2);
+});

@@ -76,55 +76,83 @@ async function readUndone(
   const lines = await readLines(system, id, job.run);
   const history = undoneHistoryOf(lines, waits.undos ?? []);
   if (history.kept !== undefined) return history;
+  const order = new Order({ job, lines });
+  // The handler has not gone past these errors, though they may have come before the first undone step ended.
+  const latest = waits.failedCalls?.map(waitId).filter((id) => !order.isFollowed(id)) ?? [];
+  const ended = [...new Set([...history.waits, ...latest])];
   const again = new Set([
-    ...history.waits,
+    ...ended,
     ...[...waits.open, ...causesOf(job)].map(waitId),
   ]);
   for (const wait of childWaitsOf({ job, lines })) {
     if (!again.has(waitId(wait)) || hasSucceeded(wait)) continue;
     if (await leavesWork(system, wait)) return { ...history, kept: wait.name };
   }
-  const handled = handledErrorsOf({ job, lines }); // (waits.U5)
+  const handled = order.handledErrors(); // (waits.U5)
   const staying = new Set(history.failed?.map(stepIdOf)).intersection(handled);
   return {
     ...history,
     steps: history.steps.filter(([name, turn]) => !staying.has(stepIdOf({ name, turn }))),
-    waits: history.waits.filter((id) => !handled.has(id)),
+    waits: ended.filter((id) => !handled.has(id)),
     calls: await readKeptCalls(system, { job, lines }, (id) => again.has(id) && !handled.has(id)),
   };
 }
 
-/**
- * The ids of the failed steps and calls that the job has not failed for, and after whose errors it began a step or child
- * that has not succeeded. If one of them succeeded in a retry, it could repeat the effect of that fallback.
- */
-function handledErrorsOf({ job, lines }: History): ReadonlySet<string> {
-  const last = new Map(lines.map((line, at) => {
-    if ("wait" in line) {
-      const { name, after, child, error } = line.wait;
-      return [waitId(line.wait), { at, name, after, hasFailed: Boolean(child && error) }];
+/** A step or wait, as it was last stored. */
+interface Stored extends Pick<OpenWait, "name" | "after"> {
+  readonly at: number;
+  readonly hasFailed: boolean;
+}
+
+/** What the handler had got when it began its steps and children. */
+class Order {
+  readonly #job: JobState;
+  readonly #stored = new Map<string, Stored>();
+  readonly #unfinished: readonly Pick<Stored, "name" | "after">[];
+
+  constructor({ job, lines }: History) {
+    this.#job = job;
+    lines.forEach((line, at) => {
+      if ("wait" in line) {
+        const { name, after, child, error } = line.wait;
+        this.#stored.set(waitId(line.wait), {
+          at,
+          name,
+          after,
+          hasFailed: Boolean(child && error),
+        });
+      } else {
+        const [name, , turn = 1, { after, error } = {}] = line.step;
+        this.#stored.set(stepIdOf({ name, turn }), { at, name, after, hasFailed: Boolean(error) });
+      }
+    });
+    this.#unfinished = [...job.begun ?? [], ...job.waits!.open.filter(({ child }) => child)];
+  }
+
+  /** Tells whether one of `among` began after the handler had got this outcome. The items of a loop don't count for each other. */
+  isFollowed(id: string, among = [...this.#stored.values(), ...this.#unfinished]): boolean {
+    const own = this.#stored.get(id);
+    const key = own && keyOf(own.name);
+    return own !== undefined &&
+      among.some(({ name, after = "" }) =>
+        (this.#stored.get(after)?.at ?? -1) >= own.at &&
+        (key === undefined || (keyOf(name) ?? key) === key)
+      );
+  }
+
+  /**
+   * The ids of the failed steps and calls that the job has not failed for, and after whose errors it began a step or
+   * child that has not succeeded. If one of them succeeded in a retry, it could repeat the effect of that fallback.
+   */
+  handledErrors(): ReadonlySet<string> {
+    const failed = [...this.#stored].filter(([, { hasFailed }]) => hasFailed);
+    const inDoubt = [...failed.map(([, one]) => one), ...this.#unfinished];
+    const handled = new Set(failed.map(([id]) => id).filter((id) => this.isFollowed(id, inDoubt)));
+    for (const wait of [...causesOf(this.#job), ...this.#job.waits!.open]) {
+      handled.delete(waitId(wait));
     }
-    const [name, , turn = 1, effects] = line.step;
-    const step = { at, name, after: effects?.after, hasFailed: effects?.error !== undefined };
-    return [stepIdOf({ name, turn }), step];
-  }));
-  const failed = [...last].filter(([, { hasFailed }]) => hasFailed);
-  const inDoubt = [
-    ...failed.map(([, one]) => one),
-    ...job.begun ?? [],
-    ...job.waits!.open.filter(({ child }) => child !== undefined),
-  ];
-  // The items of a loop are no fallbacks for each other.
-  const areItems = (one?: string, other?: string) => one && other && one !== other;
-  const handled = new Set(
-    failed.filter(([, { at, name }]) =>
-      inDoubt.some((later) =>
-        (last.get(later.after ?? "")?.at ?? -1) >= at && !areItems(keyOf(name), keyOf(later.name))
-      )
-    ).map(([id]) => id),
-  );
-  for (const wait of [...causesOf(job), ...job.waits!.open]) handled.delete(waitId(wait));
-  return handled;
+    return handled;
+  }
 }
 
 function stepIdOf({ name, turn }: StepUse): string {
