@@ -49,6 +49,8 @@ export class RetryWarnings {
     return [
       ...plan.warnings,
       ...plan.repaired.has(id) ? [] : await this.#asParent(id, job),
+      ...(await Promise.all(plan.unrepaired.map((one) => this.#asParent(one.id, one.job, true))))
+        .flat(),
       ...plan.ancestors.length > 0 ? [] : await this.#asItem(id, job),
       ...warningsOfStanding(await this.#standings.of(id, job)),
       ...await this.#asReceiver(id, job),
@@ -57,18 +59,22 @@ export class RetryWarnings {
     ];
   }
 
-  async #asParent(id: ActorId, job: JobState): Promise<string[]> {
+  /** `isChild`: the retried job has failed for this one. */
+  async #asParent(id: ActorId, job: JobState, isChild = false): Promise<string[]> {
     const { fromStart, fromStep } = this.terms;
     if (fromStart || fromStep || job.state !== "failed" && job.state !== "cancelled") return [];
     // Later fan-outs run again with the repair of the first.
     const [fanOut] = await readFanOutsWithFailures(this.system, id, job);
-    // After undos, a retry calls an unfinished fan-out again with all its items.
-    if (fanOut === undefined || fanOut.active && job.waits?.undos) return [];
+    if (fanOut === undefined) return [];
     const name = JSON.stringify(withoutKey(fanOut.name));
     const skipped = fanOut.hasSkippedItems ? ", and its skipped items don't run" : "";
+    const [where, whom] = isChild
+      ? [`in its child job ${JSON.stringify(job.spec.name)}, `, "that child"]
+      : ["", "the job"];
     return [
-      `the failed items of the fan-out ${name} stay failed in this retry, even if their child jobs ` +
-      `have completed since${skipped}. To repair them, retry the job with ${repairOptionsOf(name)}`,
+      `${where}the failed items of the fan-out ${name} stay failed in this retry, even if their ` +
+      `child jobs have completed since${skipped}. To repair them, retry ${whom} with ` +
+      repairOptionsOf(name),
     ];
   }
 
@@ -110,5 +116,6 @@ export class RetryWarnings {
 }
 
 function repairOptionsOf(name: string): string {
-  return `fromStep and onlyFailed: --from-step ${name} --only-failed`;
+  return `fromStep and onlyFailed: --from-step ${name} --only-failed. That repeats what ` +
+    "has completed after the fan-out, with new idempotency keys";
 }

@@ -225,3 +225,16 @@ Deno.test("a plain retry leaves a fan-out as it is if a repair would repeat some
     assert.equal(ran, "");
   }
 });
+
+Deno.test("the retry of an ancestor says that it can't repair the fan-out of a child", async () => {
+  const { orrery } = await family(
+    callMiddle,
+    (ctx, step) => ctx.callEach("leaf", ["X"]).then(() => step("report")).then(fail),
+  );
+  const { err, ran } = await orrery("retry main");
+  assert.match(
+    err,
+    /in its child job "middle", .*stay failed.*retry that child.*new idempotency keys/,
+  );
+  assert.equal(ran, "");
+});

@@ -47,11 +47,19 @@ export interface Plan {
   readonly stops: readonly Stop[];
   /** The jobs whose fan-outs are repaired. */
   readonly repaired: ReadonlySet<ActorId>;
+  /** The failed children, at any depth, with fan-outs that the retry doesn't repair. */
+  readonly unrepaired: readonly Subject[];
   /** The topmost job, if it is in an ordinary flow. */
   readonly flowJob?: ActorId | undefined;
   /** An ancestor has been retried, which is about to reach this job. */
   readonly isUnderWay?: boolean | undefined;
   readonly warnings: readonly string[];
+}
+
+/** The fan-outs of a job and of those that it has failed for. Depths count from that job. */
+interface FanOuts {
+  readonly stops: readonly Stop[];
+  readonly unrepaired: readonly Subject[];
 }
 
 /** A job's ancestors that can go on, and why the next one can't. */
@@ -72,7 +80,7 @@ export const PLAN_WARNINGS = {
 /** For the jobs of one request, or one page of it: relatives share what is read. Its methods reject with `Fault`. */
 export class Planner {
   readonly #repairs = new Map<ActorId, Promise<FanOutRepair | undefined>>();
-  readonly #below = new Map<ActorId, Promise<readonly Stop[]>>();
+  readonly #below = new Map<ActorId, Promise<FanOuts>>();
   readonly #refusals = new Map<ActorId, Promise<Unmet | undefined>>();
 
   constructor(
@@ -91,12 +99,11 @@ export class Planner {
     const path = [subject, ...ancestors];
     const refusal = await this.#refusalOf(subject, ancestors) ?? compensation;
     if (refusal !== undefined) return refusal;
-    const repairs: Stop[] = [];
+    const [repairs, unrepaired]: [Stop[], Subject[]] = [[], []];
     for (const [at, one] of path.entries()) {
-      const depth = ancestors.length - at;
-      for (const stop of await this.#repairsFrom(one)) {
-        repairs.push({ ...stop, depth: depth + stop.depth });
-      }
+      const found = await this.#fanOutsFrom(one);
+      repairs.push(...deeper(found.stops, ancestors.length - at));
+      if (at === 0) unrepaired.push(...found.unrepaired);
     }
     // A parent's retry leaves a cancelled child as it is, if that is detached.
     const own = path.flatMap((one, at) =>
@@ -110,6 +117,7 @@ export class Planner {
       ...planOf(path, line),
       stops: isAlone ? [] : mergedStops([...repairs, ...own]),
       repaired: new Set(repairs.map(({ id }) => id)),
+      unrepaired,
     };
   }
 
@@ -122,7 +130,8 @@ export class Planner {
     return {
       ...plan,
       stops: ancestors.map((one, at) => stopOf(one, ancestors.length - 1 - at)),
-      repaired: new Set(ancestors.map(({ id }) => id)),
+      repaired: new Set(),
+      unrepaired: [],
       warnings: [...plan.warnings, ...compensation ? [PLAN_WARNINGS.compensation] : []],
     };
   }
@@ -201,24 +210,29 @@ export class Planner {
     return this.#repairs.getOrInsertComputed(subject.id, read);
   }
 
-  /** The jobs with a fan-out to repair, among this one and those that it has failed for. Depths count from it. */
-  #repairsFrom(subject: Subject): Promise<readonly Stop[]> {
+  #fanOutsFrom(subject: Subject): Promise<FanOuts> {
     return this.#below.getOrInsertComputed(subject.id, async () => {
-      if (await this.#repairOf(subject)) return [stopOf(subject, 0)];
+      if (await this.#repairOf(subject)) return { stops: [stopOf(subject, 0)], unrepaired: [] };
+      const [stops, unrepaired]: [Stop[], Subject[]] = [[], []];
       // After undos it gets new children.
-      if (subject.job.state === "failed" && subject.job.waits?.undos) return [];
-      const stops: Stop[] = [];
-      const children = causesOf(subject.job).map(({ child }) => child!);
+      const isUndone = subject.job.state === "failed" && subject.job.waits?.undos !== undefined;
+      const children = isUndone ? [] : causesOf(subject.job).map(({ child }) => child!);
       for await (const stored of readEach(this.system, children)) {
         const job = ownJob(stored, this.terms.onBehalfOf ?? {});
-        const below = job?.state === "failed"
-          ? await this.#repairsFrom({ id: stored.id, job })
-          : [];
-        stops.push(...below.map((stop) => ({ ...stop, depth: stop.depth + 1 })));
+        if (job?.state !== "failed") continue;
+        const child = { id: stored.id, job };
+        const below = await this.#fanOutsFrom(child);
+        stops.push(...deeper(below.stops, 1));
+        unrepaired.push(...below.unrepaired);
+        if (job.waits?.itemPages && !await this.#repairOf(child)) unrepaired.push(child);
       }
-      return stops;
+      return { stops, unrepaired };
     });
   }
+}
+
+function deeper(stops: readonly Stop[], by: number): Stop[] {
+  return stops.map((stop) => ({ ...stop, depth: stop.depth + by }));
 }
 
 /** Each once, in the order in which they are retried. */
@@ -239,7 +253,7 @@ function stopOf({ id, job }: Subject, depth: number): Stop {
 function planOf(
   path: readonly Subject[],
   { isForbidden, isUnderWay }: Pick<Line, "isForbidden" | "isUnderWay">,
-): Omit<Plan, "stops" | "repaired"> {
+): Omit<Plan, "stops" | "repaired" | "unrepaired"> {
   const top = path.at(-1)!;
   return {
     ancestors: path.slice(1).map(({ id }) => id),

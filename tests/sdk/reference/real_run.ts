@@ -170,8 +170,9 @@ export class RealRun {
     // Otherwise the parent would have no use for the child: after an undo it gets a new one.
     const isAwaited = !mayKeepChildError(place) && this.world.undone.length === 0;
     if (childId !== undefined && isAwaited && this.#options.isChildFirst) {
-      await this.#request(`/job/${encodeURIComponent(childId)}/retry`);
-      await this.#settled(childId);
+      // The parent goes on with it, unless the child refuses.
+      const refusal = await this.#request(`/job/${encodeURIComponent(childId)}/retry`);
+      if (refusal === undefined) return undefined;
     }
     return await this.#request(`/job/${id}/retry`);
   }
