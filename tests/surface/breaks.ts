@@ -55,6 +55,7 @@ const INTENDED: Readonly<Record<string, readonly RegExp[]>> = {
     // The inner types of a node, which had the removed settings and the state of older nodes.
     /^node.ts › .* › config › (guessesProgress|inherit): is gone$/,
     /^node.ts › .* › dropLateResults: is gone$/,
+    /^node.ts › .* › forgivenPostponements: is gone$/,
     /^node.ts › .* › (hasOlderNodes|lacksMaxFailures|isStrictByDefault|keyedWaits): is gone$/,
     // Those that only fed warnings.
     /^node.ts › .* › (laterTags?|mixed|placeWarning|listWarnings|undo › step|job › step|isAhead): is gone$/,

@@ -1,6 +1,9 @@
 /** `idleTimeout` on jobs, handlers, workers and nodes, and beside `timeout` (job.TL1). */
 import assert from "node:assert/strict";
+import { RETENTION_DEFAULT } from "../../actors/job/spec.ts";
+import { jobTemplate } from "../../gateway/jobs/job_request.ts";
 import type { HandlerContext, JobDefinition } from "../../mod.ts";
+import { checkRollback } from "../../node/doctor/rollback.ts";
 import type { Job } from "../../sdk/typescript/client/api_types.ts";
 import { createWorker } from "../../sdk/typescript/worker.ts";
 import { only, protocolNode } from "../support/protocol_node.ts";
@@ -185,6 +188,22 @@ Deno.test("the node ends an idle attempt whose worker doesn't, because it is blo
     assert.equal(reached, state);
     if (error !== null) assert.match(error.message, /idleTimeout of 60000 ms/);
   }
+});
+
+Deno.test("a job can't have it beside a node of the previous release, and the doctor finds it", async () => {
+  const job = { name: "greet", idleTimeout: 60_000 };
+  const defaults = { retention: RETENTION_DEFAULT, retryOf: () => undefined, allows: () => false };
+  assert.match(JSON.stringify(jobTemplate(job, defaults)), /idleTimeout.*has been upgraded/);
+
+  const { world, submit, ask } = await protocolNode();
+  await submit({ ...job, id: "a" });
+  await ask("POST /schedule", { id: "daily", every: "1d", job });
+  await ask("POST /flow", { id: "f", jobs: [{ job: { name: "greet" } }], callback: job });
+  const findings = await Array.fromAsync(checkRollback(world.store));
+  assert.deepEqual(
+    findings.map(({ message }) => message.split(": ").at(-1)),
+    ["a", "f@flow", "daily@schedule"],
+  );
 });
 
 Deno.test("a node counts a timeout anew from a step's result only for a worker of 0.10.0 that does so itself", async () => {

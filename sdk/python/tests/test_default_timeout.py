@@ -61,7 +61,7 @@ def test_an_attempt_that_hangs_ends_at_its_idle_timeout() -> None:
     [("1m", {}, 60_000), ("1m", {"idleTimeoutMs": 5}, 5), ("none", {}, None)],
 )
 def test_the_jobs_idle_timeout_goes_before_the_handlers(own: str, of_job: Any, ms: Any) -> None:
-    handler = orrery.handler(name="a", idle_timeout=own)(lambda ctx, payload: None)
+    handler: Any = orrery.handler(name="a", idle_timeout=own)(lambda ctx, payload: None)
     worker = orrery.Worker([handler], defaults="0.10")
     limits = worker._defaults.limits_of(handler.declaration, of_job)
     assert (of_job | limits).get("idleTimeoutMs") == ms

@@ -476,7 +476,7 @@ class Attempt:
     def _note_timeout(self) -> None:
         ran_ms = (time.monotonic() - self.began_at) * 1000
         is_in_time = ran_ms < self.data.get("timeoutMs", math.inf)
-        self.has_idled = is_in_time and "idleTimeoutMs" in self.data
+        self.has_idled = is_in_time and "idleTimeoutMs" in self.data and not self.is_trial
         limit_ms = self.data.get("idleTimeoutMs" if self.has_idled else "timeoutMs")
         self.error = timeout_error(limit_ms, self.frames(), self.has_idled)
 
@@ -496,8 +496,9 @@ class Attempt:
 
     def reach_deadline(self) -> None:
         self.deadline = math.inf
-        if self.stop_report is None and "idleTimeoutMs" in self.data and self.seconds_left > 0:
-            self._session.set_deadline(self, self.time_at_part(1))  # It has made progress.
+        has_progressed = "idleTimeoutMs" in self.data and self.seconds_left > 0
+        if self.stop_report is None and has_progressed and not self.is_trial:
+            self._session.set_deadline(self, self.time_at_part(1))
         elif self.stop_report is None:
             self.stop({"kind": "timeout"})
         else:

@@ -42,6 +42,8 @@ class _StepReport:
 
 
 class _Attempt(AttemptState, Protocol):
+    recovered_attempts: int
+
     @property
     def guard(self) -> ReplayGuard: ...
     @property
