@@ -11,11 +11,11 @@ import { decodeFlow, FLOW_KIND } from "../../actors/flow/codec.ts";
 import { flowActorId, flowJobId } from "../../actors/flow/ids.ts";
 import type { FlowMessage, FlowReply } from "../../actors/flow/messages.ts";
 import type { FlowPlan } from "../../actors/flow/spec.ts";
+import { isSettled, type NodeStatus } from "../../actors/flow/state.ts";
 import { NODE } from "../../actors/flow/upfront/nodes.ts";
 import { decodeJob } from "../../actors/job/codec.ts";
-import type { JobState } from "../../actors/job/state.ts";
 import { joinKeys } from "../../actors/order/join_driver.ts";
-import type { IsOrdered } from "../../actors/order/turns.ts";
+import { type IsOrdered, lacksPlace } from "../../actors/order/turns.ts";
 import { delay } from "../../runtime/async.ts";
 import { reportIfBug } from "../../runtime/caught_bug.ts";
 import type { Clock } from "../../runtime/clock.ts";
@@ -48,7 +48,7 @@ export async function takeFirstPlaces(
   if (flow.state !== "running") return;
   const first = nodes.flatMap(({ job, key }, at) =>
     job.concurrencyKey !== null && deps.isOrdered(job.queue) &&
-      flow.spec.nodes[at]?.edges.length === 0
+      flow.spec.nodes[at]?.edges.length === 0 && !isSettled(flow.nodes[at] as NodeStatus)
       ? { key, at }
       : []
   );
@@ -90,7 +90,7 @@ async function haveJoined(
   for (let joined = 0, pauses = 0; joined < ids.length;) {
     const page = await deps.system.readAll(ids.slice(joined, joined + ATOMIC_INSERTS_MAX));
     // The later ones must not join before one that isn't held yet.
-    const end = page.findIndex((stored) => !stored || !mayJoin(decodeJob(stored)));
+    const end = page.findIndex((stored) => !stored || lacksPlace(decodeJob(stored), deps));
     const placed = (end < 0 ? page : page.slice(0, end)) as Snapshot[];
     await joinKeys(deps, placed);
     joined += placed.length;
@@ -103,8 +103,4 @@ async function haveJoined(
     await delay(pauseMs, { clock: deps.clock });
   }
   return true;
-}
-
-function mayJoin({ turn, finishedAtMs }: JobState): boolean {
-  return turn !== undefined || finishedAtMs !== null;
 }

@@ -107,3 +107,20 @@ Deno.test("a job of orrery/bullmq joins a flow as it is, as in BullMQ", async ()
   await pass("1m");
   assert.deepEqual(ran, ["waits"]);
 });
+
+Deno.test("a flow can be repeated when its first job needs its ordered key no longer", async () => {
+  for (const isMoved of [true, false]) {
+    const { client, pass, send } = removalNode({ queues: { q: { perKey: { ordered: true } } } });
+    const first = { name: "work", queue: "q", concurrencyKey: "ann", ...LATER };
+    const last = { key: "last", job: { name: "work", delay: "9d" }, dependsOn: ["work"] };
+    const submit = () =>
+      send("http://localhost/flow", {
+        method: "POST",
+        headers: { "content-type": "application/json", "idempotency-key": "once" },
+        body: JSON.stringify({ jobs: [{ job: first }, last] }),
+      });
+    const { id } = await (await submit()).json();
+    await (isMoved ? client.job(`${id}/work`).update({ queue: "other" }) : pass("8d"));
+    assert.equal((await submit()).status, 200);
+  }
+});
