@@ -12,6 +12,7 @@ import type { ActorId } from "../../runtime/ids.ts";
 import { LABELS_MAX } from "../../runtime/limits.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { readEach } from "../jobs/read_each.ts";
+import { cycleAcrossFlows } from "./crossed_flows.ts";
 
 const NAMED_MAX = 10;
 const IN_OTHER_QUEUE = "choose another jobId, because a job in another queue has this one";
@@ -29,9 +30,10 @@ type Reader = Pick<ActorSystem, "readAll">;
 /** `indexes` need not read more than those. Rejects with `Fault`. */
 export async function checkJobIds(
   { indexes, system }: { readonly indexes: Reader; readonly system: Reader },
-  { nodes, jobIds = [] }: FlowPlan,
+  plan: FlowPlan,
   nowMs: number,
 ): Promise<{ readonly taken?: TakenId | undefined; readonly warnings: readonly string[] }> {
+  const { nodes, jobIds = [] } = plan;
   const byId = new Map(jobIds.map((id, at) => [id, nodes[at]!]));
   const completed = new Set<ActorId>();
   const joining: ActorId[] = [];
@@ -50,7 +52,20 @@ export async function checkJobIds(
     const { edges, isExisting } = byId.get(id)!;
     return !isExisting && edges.some(({ parent }) => !completed.has(jobIds[parent]!));
   });
-  return { taken: await firstUnderWay(system, mustWait), warnings: unlistedWarnings(unlisted) };
+  // A cycle enters the plan at one existing job, and leaves it at another, which has parents here.
+  const mayCross = joining.length > 1 && joining.some((id) => byId.get(id)!.edges.length > 0);
+  const taken = await firstUnderWay(system, mustWait) ??
+    (mayCross
+      ? inCycle(await cycleAcrossFlows(system, plan, [...joining, ...completed]))
+      : undefined);
+  return { taken, warnings: unlistedWarnings(unlisted) };
+}
+
+function inCycle(ids: readonly string[] | null): TakenId | undefined {
+  if (ids === null) return undefined;
+  const why = "remove one of the dependencies, because with those of other flows, " +
+    `${named(ids.slice(1))} would wait for each other`;
+  return { id: ids[0]!, why };
 }
 
 /** (upfront.J2) */
@@ -66,10 +81,13 @@ async function firstUnderWay(
   return undefined;
 }
 
+function named(ids: readonly string[]): string {
+  return ids.slice(0, NAMED_MAX).join(", ") + (ids.length > NAMED_MAX ? " and others" : "");
+}
+
 function unlistedWarnings(ids: readonly string[]): string[] {
-  const named = ids.slice(0, NAMED_MAX).join(", ") + (ids.length > NAMED_MAX ? " and others" : "");
   return ids.length === 0 ? [] : [
     "these jobs are in so many flows that lists and bulk actions with the filter flowId won't " +
-    `find them under this one: ${named}. They run as planned, and the flow itself shows them`,
+    `find them under this one: ${named(ids)}. They run as planned, and the flow itself shows them`,
   ];
 }

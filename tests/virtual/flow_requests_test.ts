@@ -124,3 +124,18 @@ Deno.test("a flow can be repeated when its first job needs its ordered key no lo
     assert.equal((await submit()).status, 200);
   }
 });
+
+Deno.test("a flow is refused if its jobs would wait for each other through other flows", async () => {
+  const { client, flow, pass, ran } = removalNode();
+  await flow("ab", [job("a", [], LATER), job("b", ["a"])]);
+  await flow("bc", [job("b"), job("c", ["b"])]);
+  const refusal = { status: 409, message: /wait for each other/ };
+  await assert.rejects(flow("ba", [job("b"), job("a", ["b"])]), refusal);
+  await assert.rejects(flow("ca", [job("c"), job("x", ["c"]), job("a", ["x"])]), refusal);
+  await assert.rejects(flow("cb", [job("c"), { ...job("b", ["c"]), existing: true }]), refusal);
+  await flow("ac", [job("a"), job("c", ["a"])]);
+  await flow("free", [job("c"), { ...job("a", ["c"]), existing: true }]);
+  await pass("2h");
+  assert.deepEqual(ran, ["a", "b", "c"]);
+  assert.equal((await client.flows.get("ac")).state, "completed");
+});
