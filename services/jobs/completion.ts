@@ -21,6 +21,7 @@ import { followUpOfPlan } from "./going_on/going_on.ts";
 import { Planner } from "./going_on/planner.ts";
 import { Outlooks } from "./in_flow/outlook.ts";
 import { flowFollowUp } from "./in_flow/resume.ts";
+import { readEach } from "./read_each.ts";
 import type { CompletionRequest, Unmet } from "./requests.ts";
 import { Standings } from "./standing.ts";
 
@@ -70,7 +71,7 @@ export async function prepareCompletion(
   }
   if (standing === "handled") {
     return refusal(
-      `${whom} has got its error and gone on, so it would never get the result: ` +
+      `${whom} has got its error and not failed for it, so it would never get the result: ` +
         "signal, complete or cancel the parent instead",
     );
   }
@@ -88,7 +89,19 @@ export async function prepareCompletion(
   const plan = await planner.ofChange({ id, job });
   if ("kind" in plan) return plan;
   const followUp = followUpOfPlan(plan, request) ?? (plan.flowJob && flowFollowUp(id, request));
-  return { message: { ...message, followUp }, followUp, warnings: [...warnings, ...plan.warnings] };
+  warnings.push(...plan.warnings, ...failureJobWarnings(id, job));
+  for await (const stored of readEach(system, plan.ancestors)) {
+    warnings.push(...failureJobWarnings(stored.id, ownJob(stored, {})));
+  }
+  return { message: { ...message, followUp }, followUp, warnings };
+}
+
+/** Such a job may only notify, so it is no reason to refuse, as an undo is. */
+function failureJobWarnings(id: ActorId, job: JobState | undefined): string[] {
+  return (job?.failureJobs?.slice(-1) ?? []).map((created) =>
+    `onFailure has created the job ${created} for the failure of ${id}. Cancel it if it ` +
+    "shouldn't run, or take back what it has done"
+  );
 }
 
 /** Its calls can't be made here: only the handler's executor knows what its sandbox may submit. */

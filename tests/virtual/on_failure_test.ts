@@ -158,9 +158,23 @@ Deno.test("if it fails itself, that is an open failure, and the first job's retr
 Deno.test("a person can complete the failed job while that one still runs", async () => {
   const { node, charge, notices } = shop({ notify: { run: (ctx) => ctx.waitFor("never") } });
   const job = await charge();
-  await job.complete("paid");
+  const { warnings = [] } = await job.complete("paid");
   await node.pass("1m");
-  assert.deepEqual([await job.result(), only(await notices()).state], ["paid", "scheduled"]);
+  const { id, state } = only(await notices());
+  assert.deepEqual([await job.result(), state], ["paid", "scheduled"]);
+  assert.ok(only(warnings).includes(`onFailure has created the job ${id}`));
+});
+
+Deno.test("whoever completes a child is told of the job that its parent's failure has created", async () => {
+  const { node, client, notices } = shop({
+    charge: { onFailure: undefined },
+    main: { onFailure: "notify", run: (ctx) => ctx.call("charge") },
+  });
+  await client.submit("main", null, { id: "m" });
+  await node.pass("1m");
+  const child = client.job(only((await client.jobs({ name: "charge" })).jobs).id);
+  const { warnings = [] } = await child.complete("paid");
+  assert.ok(only(warnings).includes(`${only(await notices()).id} for the failure of m`));
 });
 
 Deno.test("it takes the last place of an ordered key, and no key or parent waits for it", async () => {

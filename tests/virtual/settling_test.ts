@@ -471,7 +471,7 @@ Deno.test("a child whose error its parent has caught can't be completed", async 
     more: { dunning: (ctx) => ctx.call("charge", null).catch(() => ctx.sleep("3d")) },
   });
   await run("dunning");
-  await assert.rejects((await first("charge")).complete(1), /has got its error and gone on/);
+  await assert.rejects((await first("charge")).complete(1), /has got its error and not failed/);
 });
 
 Deno.test("a flow goes on from a failed job that is completed, unless it has compensated", async () => {
