@@ -1,6 +1,6 @@
 /**
- * AttemptSteps: which steps an attempt ends in, and which steps of its job's earlier setbacks have succeeded
- * (actors/job/setbacks.ts).
+ * AttemptSteps: which steps an attempt ends in, which steps of its job's earlier setbacks have succeeded
+ * (actors/job/setbacks.ts), and to which calls the handler has reacted with a step (actors/job/waits/failed_calls.ts).
  *
  * Intuition: libraries don't say which step an attempt's error came from, but they list the tries that have begun and
  * aren't stored. That list may be outdated by a stored try. Where it is missing, the setback names no step.
@@ -13,14 +13,17 @@ import {
   type Setback,
 } from "../actors/job/attempt/attempt.ts";
 import { POSTPONED_NAME } from "../actors/job/attempt/postponement.ts";
-import type { BegunStep } from "../actors/job/attempt/step_starts.ts";
+import type { BegunStep, CallOrder } from "../actors/job/attempt/step_starts.ts";
 import { waitId } from "../actors/job/attempt/waits.ts";
 import { recoveredTimes } from "../actors/job/setbacks.ts";
+import { childIdIn } from "../actors/job/waits/failed_calls.ts";
 
 export class AttemptSteps {
   readonly #setbacks: readonly Setback[];
   /** By id, what this attempt has last stored of a step. `result`: also of an earlier attempt, or of a step around it. */
   readonly #stored = new Map<string, "result" | "backoff" | "error">();
+  /** The ids of the calls right after whose outcome a stored step was called. */
+  #reactedTo: Set<string> | undefined;
 
   constructor(setbacks: readonly Setback[] = []) {
     this.#setbacks = setbacks;
@@ -34,6 +37,7 @@ export class AttemptSteps {
 
   /** Takes the steps that earlier attempts have stored. Returns how many failures no longer count because of them. */
   resume(steps: readonly KeptStep[]): number {
+    for (const step of steps) this.#noteReaction(step[3]);
     if (this.#setbacks.length === 0) return 0;
     for (const step of steps) if (hasResult(step[3]) && !step[3]?.again) this.#note(step);
     return this.#recoveredFailures;
@@ -43,7 +47,15 @@ export class AttemptSteps {
   stored(step: KeptStep): number {
     const before = this.#recoveredFailures;
     this.#note(step);
+    this.#noteReaction(step[3]);
     return this.#recoveredFailures - before;
+  }
+
+  /** The ids of the calls to whose outcome the handler has reacted with a step, if a child's error has ended it. */
+  reactedTo(outcome: AttemptOutcome, begun: readonly BegunStep[] = []): readonly string[] {
+    if (outcome.kind !== "error" || childIdIn(outcome.error) === undefined) return [];
+    for (const step of begun) this.#noteReaction(step);
+    return [...this.#reactedTo ?? []];
   }
 
   /** The ids of the innermost steps that have thrown or, if there are none, that were under way. */
@@ -78,6 +90,10 @@ export class AttemptSteps {
 
   get #recoveredFailures(): number {
     return this.#setbacks.length && recoveredTimes(this.#setbacks, "failure", this.succeeded);
+  }
+
+  #noteReaction(step: CallOrder | undefined): void {
+    if (step?.after?.startsWith("call:")) (this.#reactedTo ??= new Set()).add(step.after);
   }
 
   #note([name, , turn = 1, effects]: KeptStep): void {

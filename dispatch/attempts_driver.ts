@@ -599,6 +599,7 @@ export class Attempts implements AttemptReports {
     this.#writerOf(attempt).resumeAfter(steps, order.waitSummary?.begun);
     for (const step of history.steps) attempt.failures = withFailureOf(step, attempt.failures);
     const { valueBytesMax } = this.#options;
+    if (history.steps.length > 0) attempt.steps ??= new AttemptSteps();
     const budget = raisedBudget(order, attempt.steps?.resume(history.steps) ?? 0);
     attempt.execution.run({ ...order, ...history, ...budget, revision: REVISION, valueBytesMax });
   }
@@ -632,7 +633,9 @@ export class Attempts implements AttemptReports {
     if (sender.progress?.isMade) message.hasProgressed = true;
     if (sender.steps !== undefined) {
       const unfinished = sender.steps.unfinished(outcome, sender.news?.begun);
+      const reactedTo = sender.steps.reactedTo(outcome, sender.news?.begun);
       const { succeeded } = sender.steps;
+      if (reactedTo.length > 0) message.reactedTo = reactedTo;
       if (unfinished.length > 0) message.unfinishedSteps = unfinished;
       if (succeeded.length > 0) message.succeededSteps = succeeded;
     }

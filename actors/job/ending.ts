@@ -37,6 +37,7 @@ import { afterAttempt } from "./attempt/step_starts.ts";
 import { doubtAfterRerun, submittedAfterRerun } from "./submitting/after_rerun.ts";
 import { draftsOfSubmissions } from "./submitting/submission_drafts.ts";
 import type { WaitReport } from "./attempt/waits.ts";
+import { withoutReplacedCalls } from "./waits/failed_calls.ts";
 import { NO_WAITS } from "./waits/state.ts";
 import { whyNoRoomFor, withSignalsReturned } from "./waits/signals.ts";
 import { holdForSignal } from "./waits/passed_over.ts";
@@ -169,7 +170,7 @@ export function ended(
     : { ...past, ...patchOfNews(past, message.news) };
   const { id, chance } = context;
   const runMs = "runMs" in outcome ? outcome.runMs : undefined;
-  const recovered = afterRecovery(judged, message.succeededSteps);
+  const recovered = afterRecovery(withoutReplacedCalls(judged, message), message.succeededSteps);
   const step = conclude({
     id,
     job: afterProgress({ id, job: recovered }, message, terms.lastPassed),

@@ -136,6 +136,8 @@ type JobOrder =
     readonly unfinishedSteps?: readonly string[];
     /** The ids of the steps of the job's setbacks that have succeeded. */
     readonly succeededSteps?: readonly string[];
+    /** The ids of the calls to whose outcome its handler has reacted with a step (waits/failed_calls.ts). */
+    readonly reactedTo?: readonly string[];
   }
   /** The attempt `token`, which goes on running, reports its waits; `steps`: how many the job has stored. */
   | {
@@ -321,6 +323,8 @@ type JobOrder =
     readonly acceptChange?: boolean;
     /** If it has never started, it doesn't start before its time. */
     readonly keepsTime?: boolean;
+    /** Its parent asks, and waits for its outcome. */
+    readonly byParent?: true;
     /** A finished job is only retried if it has this version (unique.Q7). */
     readonly ifVersion?: number;
     /** It starts at this time instead of now. */

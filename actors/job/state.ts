@@ -198,6 +198,8 @@ export interface JobState {
   readonly dismissed?: true;
   /** It has failed, and its parent has not failed for it (waits/handled.ts). */
   readonly handled?: true;
+  /** It is a called child, and its latest retry or rerun was not its parent's. */
+  readonly runsAlone?: true;
   /** The jobs that `onFailure` has created for its latest `FAILURE_JOBS_KEPT_MAX` failures, so that a purge finds them. */
   readonly failureJobs?: readonly ActorId[];
   /** Ids of the jobs that it submitted with its success, or when it last continued; absent: none. */

@@ -151,6 +151,83 @@ for (const [title, [isOpen, react]] of Object.entries(REACTIONS)) {
   });
 }
 
+for (const delay of ["0s", "2s"]) {
+  Deno.test(`a child that a step has replaced stays handled when its sibling fails ${delay} later`, async () => {
+    let invoices = 0;
+    const { card, retry, pass, inbox } = await billing({
+      pay: (ctx) => ctx.call("charge", null, { delay }),
+      main: (ctx) =>
+        Promise.all([
+          ctx.call("charge").catch(() => ctx.step("invoice", () => void invoices++)),
+          ctx.call("pay"),
+        ]),
+    });
+    card.isMended = true;
+    await retry("main");
+    await pass("5s");
+    assert.deepEqual([card.charges, invoices, await inbox()], [1, 1, []]);
+  });
+}
+
+Deno.test("a sibling whose error was thrown again after a step is left to the next retry", async () => {
+  const { card, retry, pass, ask } = await billing({
+    async main(ctx) {
+      const calls = [1, 2, 3].map((key) =>
+        ctx.call("charge", null, { key }).catch(async (error) => {
+          if (key === 3) await ctx.step("note", () => {}, { key });
+          throw error;
+        })
+      );
+      await Promise.allSettled(calls);
+      for (const call of calls) await call;
+    },
+  });
+  card.isMended = true;
+  for (const charges of [2, 3]) {
+    await retry("main");
+    await pass("5s");
+    assert.equal(card.charges, charges);
+  }
+  assert.equal((await ask<Job>("GET /job/main")).state, "completed");
+});
+
+Deno.test("a child that is run again without its parent, and fails again, is open", async () => {
+  const caught = await billing({ main: dunning });
+  const { id } = await caught.child();
+  await caught.retry(id, { fromStart: true });
+  for (const _ of ["the inbox is opened", "and again"]) {
+    await caught.pass("5s");
+    assert.deepEqual([await caught.inbox(), await caught.alerts()], [["charge"], [
+      "charge firing",
+    ]]);
+  }
+  assert.equal((await caught.retryAll()).done, 0);
+
+  const orphan = await billing({ main: (ctx) => ctx.call("charge") });
+  await orphan.ask("POST /job/main/purge");
+  await orphan.retry((await orphan.child()).id);
+  await orphan.pass("5s");
+  assert.deepEqual(await orphan.inbox(), ["charge"]);
+  orphan.card.isMended = true;
+  await orphan.retry((await orphan.child()).id);
+  await orphan.pass("5s");
+  assert.equal(orphan.card.charges, 1);
+});
+
+Deno.test("a child that its parent's retry has run again is handled if the parent now catches", async () => {
+  let catches = false;
+  const { retry, pass, inbox, child } = await billing({
+    main: (ctx) => ctx.call("charge").catch((error) => catches || Promise.reject(error)),
+  });
+  await retry((await child()).id, { fromStart: true });
+  await pass("5s");
+  assert.deepEqual(await inbox(), ["charge", "main"]);
+  catches = true;
+  await retry((await child()).id);
+  await pass("5s");
+  assert.deepEqual([await inbox(), (await child()).handled?.by], [[], "main"]);
+});
+
 Deno.test("a grandchild is handled with the child that has failed for it", async () => {
   const pay: Run = (ctx) => ctx.call("charge");
   const caught = await billing({ pay, main: (ctx) => ctx.call("pay").catch(() => {}) });

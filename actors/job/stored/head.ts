@@ -67,7 +67,7 @@ const ENDS: readonly AttemptEnd[] = ["ok", "error", "timeout", "lost", "cancelle
  * G signals by its unique key (state.ts) · C the children that it has left at work [version, ids] ·
  * S its stream (stream/state.ts) · V version of its last event · K the place of its work [time, starts] ·
  * L and Q are taken, and not read · U its failure is handled · O the jobs of its onFailure ·
- * H its completion by hand (state.ts) ·
+ * H its completion by hand (state.ts) · Y it runs without its parent ·
  * Z it keeps its id · W it has old deadlines · I when its latest item came ·
  * D from when its sla.cancelAfter counts · E when the late items of its list expire.
  */
@@ -129,6 +129,7 @@ function annotationsOf(job: JobState): Record<string, unknown> {
   if (job.statusBeforeError !== undefined) notes.f = job.statusBeforeError;
   if (job.begun !== undefined) notes.b = job.begun;
   if (job.handled) notes.U = 1;
+  if (job.runsAlone) notes.Y = 1;
   if (job.failureJobs !== undefined) notes.O = job.failureJobs;
   if (job.keyWarning !== undefined) notes.c = job.keyWarning;
   if (job.returns !== undefined) notes.r = job.returns;
@@ -254,6 +255,7 @@ export function decodeHead(
   }
   if (annotations.raw("O") !== undefined) job.failureJobs = annotations.texts("O").map(actorId);
   if (annotations.number("U", 0) === 1) job.handled = true;
+  if (annotations.number("Y", 0) === 1) job.runsAlone = true;
   if (keyWarning !== null) job.keyWarning = keyWarning;
   if (annotations.raw("b") !== undefined) job.begun = annotations.list("b").map(decodeBegun);
   if (annotations.raw("u") !== undefined) {

@@ -4,6 +4,7 @@
  */
 import { hasStopped } from "../failure/hold.ts";
 import { JOURNAL_LINES_MAX } from "../../../runtime/limits.ts";
+import type { AttemptOutcome } from "../attempt/attempt.ts";
 import type { ErrorReport } from "../attempt/error.ts";
 import { keyOf } from "../attempt/keys.ts";
 import { waitId } from "../attempt/waits.ts";
@@ -22,6 +23,29 @@ export function afterNewWaits(waits: JobWaits, added: readonly OpenWait[]): Part
       [...waits.failedCalls ? [] : waits.laterSleeps ?? [], ...sleeps],
     keyedFailedCalls: withOtherKeys(waits, added),
   };
+}
+
+/**
+ * A step right after a call's error may have replaced that child's work. So such a call has not failed alongside the one
+ * whose error has ended the attempt, and runs again only if the handler throws its own error.
+ */
+export function withoutReplacedCalls(
+  job: JobState,
+  { outcome, reactedTo }: {
+    readonly outcome: AttemptOutcome;
+    readonly reactedTo?: readonly string[];
+  },
+): JobState {
+  const { waits } = job;
+  if (reactedTo === undefined || waits === undefined || outcome.kind !== "error") return job;
+  const { list, failedCalls } = findCauses(waits, outcome.error);
+  const [childId, ids] = [childIdIn(outcome.error), new Set(reactedTo)];
+  const isReplaced = (call: OpenWait) => call.child !== childId && ids.has(waitId(call));
+  if (list === undefined || !failedCalls.some(isReplaced)) return job;
+  const apart = [...waits.keyedFailedCalls ?? [], ...failedCalls.filter(isReplaced)];
+  const keyedFailedCalls = [...new Map(apart.map((call) => [call.child, call])).values()];
+  const left = failedCalls.filter((call) => !isReplaced(call));
+  return { ...job, waits: { ...waits, [list]: left, keyedFailedCalls } };
 }
 
 /** The calls for which the job has failed, or is held instead: the one whose error it has, and those that failed alongside. Its retry runs them again. */

@@ -6,7 +6,7 @@
  * Intuition: a child can't know what its parent will do, so the commit that fails it also marks it. Only the parent's
  * end takes the mark away, through the outbox. So a child that is caught costs no further commit, and there is no moment
  * at which it looks open. Items of fan-outs and detached children get no mark, because nothing forces their parent to
- * look at their outcome.
+ * look at their outcome. Nor does a child that a user has run again by itself, because its parent may never hear of that.
  *
  * Invariant: waits.HC1. A handled job is neither in the inbox nor raises `job.failed`, and nor do the children for
  * which it has failed.
@@ -29,10 +29,20 @@ export interface HandledTerms {
 }
 
 /** Marks a called child when it fails, until it runs again. */
-export function markHandled(step: JobStep, { before }: JobChange, terms: HandledTerms): JobStep {
+export function markHandled(
+  step: JobStep,
+  { before, message }: JobChange,
+  terms: HandledTerms,
+): JobStep {
   const job = step.state;
+  if (job.spec.isAttached && before.finishedAtMs !== null && job.finishedAtMs === null) {
+    const { runsAlone: _, ...again } = unmarked(job);
+    const isAwaited = message.kind === "retry" && message.byParent;
+    return withState(step, isAwaited ? again : { ...again, runsAlone: true });
+  }
   if (!countsAsFailed(job)) return job.handled ? withState(step, unmarked(job)) : step;
-  const isMarked = job.spec.isAttached && !countsAsFailed(before) && terms.mayMarkHandled();
+  const isMarked = job.spec.isAttached && !job.runsAlone && !countsAsFailed(before) &&
+    terms.mayMarkHandled();
   return isMarked ? withState(step, { ...job, handled: true }) : step;
 }
 

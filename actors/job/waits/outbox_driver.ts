@@ -284,6 +284,7 @@ export class ChildNewsDriver {
     const reply = await this.#send(id, {
       kind: "retry",
       keepsTime: true,
+      byParent: true,
       // With this, a purged child answers that it is missing.
       onBehalfOf: {},
       ...(atMs > 0 && { atMs }),

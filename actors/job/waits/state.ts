@@ -383,7 +383,7 @@ export interface JobWaits {
   readonly earlierFailedCalls?: readonly OpenWait[] | undefined;
   /** The ids of the unnamed sleeps since those. If a child succeeds in a retry, other sleeps get their turns. */
   readonly laterSleeps?: readonly string[] | undefined;
-  /** The failed calls with a key, if only children with other keys were called since: their errors may yet be thrown. */
+  /** The failed calls with a key, if only children with other keys were called since, and those that a step may have replaced: their errors may yet be thrown. */
   readonly keyedFailedCalls?: readonly OpenWait[] | undefined;
   /** When the run before this one continued the job as new; absent: it didn't. */
   readonly continuedAtMs?: number | undefined;

@@ -59,7 +59,8 @@ export class UnmarkedChildren {
       const standings = new Standings(system);
       for (const stored of snapshots) {
         const job = isCall(stored.id) && ownJob(stored, {});
-        if (!job || (await standings.of(stored.id, job)).standing !== "handled") continue;
+        if (!job || job.runsAlone) continue;
+        if ((await standings.of(stored.id, job)).standing !== "handled") continue;
         const child = system.ref<JobMessage, JobReply>(JOB_KIND, stored.id);
         await child.ask({ kind: "judged", handled: true });
         // Its parent may have failed for it meanwhile, and have found no mark to take away.
