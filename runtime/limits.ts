@@ -11,8 +11,10 @@ import { invariant } from "./fault.ts";
 
 /** Writes in one commit. 512 keeps a commit under ~15 ms, so that no write waits long for the others. */
 export const BATCH_WRITES_MAX = 512;
-/** Actors that one transition may insert in its commit. */
+/** Actors that one transition sets out to insert in its commit. */
 export const ATOMIC_INSERTS_MAX = 100;
+/** Actors that it may insert. Ordered keys add a deadline for each delayed job, and a few outbox entries. */
+export const CARRIED_INSERTS_MAX = 2 * ATOMIC_INSERTS_MAX + 16;
 /** Most labels of one actor. */
 export const LABELS_MAX = 40;
 /** Bytes of the texts of one commit, in UTF-8: large payloads make small batches. Upstash takes 10 MB a request. */

@@ -76,7 +76,7 @@ const STAGES: readonly Stage[] = [
   passOnKey,
   // This follows `passOnKey`, which makes a job's draft anew.
   routeNewJobs,
-  // A commit has room for only so many inserts, and an ordered key can do without its entry. So these come last.
+  // This follows all stages that can end or move the job.
   joinOrLeaveKey,
   // This follows `joinOrLeaveKey`, which decides whether the job is held.
   holdOrReleaseChildren,

@@ -8,12 +8,13 @@
  *
  * Invariants: order.OK1. Only the first place is called, and it is removed only when its ticket is over for good.
  * order.OK2. A step costs the same however many jobs wait. order.OK3. A key without jobs expires, after its pages.
- * Not here: the job's side (turns.ts), the messages' way (order_driver.ts).
+ * Not here: the job's side (turns.ts), the messages' way (order_driver.ts), why some lists are rooms (waiting_room.ts).
  * @module
  */
 import type { Behaviour, ReducerContext, Step, Stored } from "../../runtime/actor/behaviour.ts";
 import { unreachable } from "../../runtime/fault.ts";
 import type { ActorId } from "../../runtime/ids.ts";
+import { ARM_AHEAD_MS } from "../../runtime/limits.ts";
 import type { Draft, Snapshot } from "../../runtime/snapshot.ts";
 import { decoded, withFields } from "../../runtime/unreadable.ts";
 import { pageId, ticketOf } from "./ids.ts";
@@ -25,6 +26,7 @@ import {
   type PageMark,
   type Place,
 } from "./page.ts";
+import { roomOf, unmasked } from "./waiting_room.ts";
 
 /** `Snapshot.kind` of an ordered key. */
 export const ORDERED_KEY_KIND = "order";
@@ -49,7 +51,7 @@ export interface OrderedKeyState {
   readonly hasSpentPage: boolean;
   /** How many places have been removed. An answer about an earlier place is recognised by it. */
   readonly passed: number;
-  /** The first job has confirmed its turn. */
+  /** The first job has confirmed its turn, or a room waits for its moment. */
   readonly isTaken: boolean;
   /** Present while the first job is a list that yields to later ones (order.T9): how often places have joined since. */
   readonly joins?: number | undefined;
@@ -82,6 +84,7 @@ export type OrderedKeyMessage =
     /** The job is a list that yields. With the `joins` of the call: nothing waits for it. */
     readonly yields?: { readonly joins: number | undefined } | undefined;
   }
+  | { readonly kind: "handed-over"; readonly passed: number; readonly count: number }
   | { readonly kind: "page-read"; readonly page: ActorId; readonly places: readonly Place[] }
   | { readonly kind: "page-deleted"; readonly page: ActorId };
 
@@ -95,6 +98,13 @@ export type OrderedKeyTask =
     readonly isLast: boolean;
     /** As in the key's state. */
     readonly joins?: number;
+  }
+  /** Of a room: these places are to join the key. */
+  | {
+    readonly kind: "hand-over";
+    readonly key: ActorId;
+    readonly places: readonly Place[];
+    readonly passed: number;
   }
   | { readonly kind: "read-page" | "delete-page"; readonly page: ActorId };
 
@@ -172,6 +182,11 @@ function receive(
     case "called":
       if (message.passed !== key.passed || !isFirst(key, message.place)) return same;
       return called(key, message, context);
+    case "handed-over": {
+      const { passed, count } = message;
+      if (passed !== key.passed) return same;
+      return withTask({ ...key, front: key.front.slice(count), passed: passed + count }, context);
+    }
     case "page-read": {
       if (message.page !== pageId(id, key.series, key.firstPage)) return same;
       const read = { front: message.places, firstPage: key.firstPage + 1, hasSpentPage: true };
@@ -209,6 +224,7 @@ function heard(key: OrderedKeyState, news: readonly KeyNews[], context: ReducerC
     if ("join" in one) next = { ...next, back: [...next.back, ...one.join] };
     else if (isFirst(next, one.leave)) next = withoutFirst(next);
     else if (one.into) next = withMerger(next, one.leave, one.into);
+    else if (next.isTaken && roomOf(context.id)) next = without(next, one.leave);
   }
   if (next === key) return { state: key, effects: [] };
   const asksAgain = next.joins !== undefined && news.some((one) => "join" in one);
@@ -229,10 +245,16 @@ function isFirst({ front: [first] }: OrderedKeyState, place: Place): boolean {
 
 /** Drops a reservation that isn't the first place. Pages never change, so one that is in a page is noted instead. */
 function withMerger(key: OrderedKeyState, place: Place, into: Merger): OrderedKeyState {
+  const rest = without(key, place);
+  return rest === key ? { ...key, merged: { ...into, place } } : rest;
+}
+
+/** The same key if the place is in a page, or nowhere. */
+function without(key: OrderedKeyState, place: Place): OrderedKeyState {
   const isOther = (one: Place) => !isSamePlace(one, place);
   const [front, back] = [key.front.filter(isOther), key.back.filter(isOther)];
   const isDropped = front.length + back.length < key.front.length + key.back.length;
-  return isDropped ? { ...key, front, back } : { ...key, merged: { ...into, place } };
+  return isDropped ? { ...key, front, back } : key;
 }
 
 function withoutFirst({ joins: _, ...key }: OrderedKeyState): OrderedKeyState {
@@ -270,14 +292,22 @@ function withTask(
 ): KeyStep {
   const key = refilled(before);
   if (isIdle(key)) return { state: { ...key, untilMs: nowMs + IDLE_KEPT_MS }, effects: [] };
-  const untilMs = nowMs + (key.isTaken ? TURN_CHECK_EVERY_MS : TASK_REPEAT_MS);
-  return { state: { ...key, untilMs }, effects: [taskOf(key, id, isLast)] };
+  const room = roomOf(id);
+  // Like a job, it may be woken a moment early.
+  if (room && nowMs + ARM_AHEAD_MS < room.atMs) {
+    return { state: { ...key, isTaken: true, untilMs: room.atMs }, effects: [] };
+  }
+  const isTaken = key.isTaken && !room;
+  const untilMs = nowMs + (isTaken ? TURN_CHECK_EVERY_MS : TASK_REPEAT_MS);
+  return { state: { ...key, isTaken, untilMs }, effects: [taskOf(key, id, isLast)] };
 }
 
 function taskOf(key: OrderedKeyState, id: ActorId, isLast: boolean): OrderedKeyTask {
   const { front: [place], series, firstPage, passed, joins } = key;
   if (key.hasSpentPage) return { kind: "delete-page", page: pageId(id, series, firstPage - 1) };
   if (place === undefined) return { kind: "read-page", page: pageId(id, series, firstPage) };
+  const room = roomOf(id);
+  if (room) return { kind: "hand-over", key: room.key, places: key.front.map(unmasked), passed };
   return { kind: "call", place, passed, isLast, ...(joins !== undefined && { joins }) };
 }
 

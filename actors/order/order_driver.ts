@@ -62,6 +62,14 @@ export class OrderDriver implements JobSubscriber {
   perform(task: OrderedKeyTask, key: ActorId): void {
     this.#dropSecondCall(key);
     if (task.kind === "call") return this.#callAfterRelay(task, key);
+    if (task.kind === "hand-over") {
+      const { places: join, passed } = task;
+      // The message creates a missing key. If the store refuses that, the room repeats its task.
+      return this.#tellKey(task.key, { kind: "news", news: [{ join }] }, ({ kind }) => {
+        if (kind !== "handled") return;
+        this.#tellKey(key, { kind: "handed-over", passed, count: join.length });
+      });
+    }
     const { page } = task;
     if (task.kind === "read-page") {
       // A page is missing only if an operator has deleted it as unreadable.

@@ -12,15 +12,14 @@
  * @module
  */
 import { type ActorId, actorId } from "../../runtime/ids.ts";
-import { ATOMIC_INSERTS_MAX } from "../../runtime/limits.ts";
-import type { Draft, Snapshot } from "../../runtime/snapshot.ts";
-import { decodeJob, draftOfState, JOB_KIND, queueOfLane } from "../job/codec.ts";
+import type { Snapshot } from "../../runtime/snapshot.ts";
+import { decodeJob, draftOfState } from "../job/codec.ts";
 import { isItem, type OpenSpec } from "../job/collect/list.ts";
 import type { JobChange, JobStep } from "../job/step.ts";
-import { RELAY_QUEUE, type RelayTask, relayTaskOf, withOrder } from "../job/submitting/relay.ts";
+import { type RelayTask, relayTaskOf, withOrder } from "../job/submitting/relay.ts";
 import { entryOfNewJobs, ticketOf } from "./ids.ts";
 import type { Reservation } from "./page.ts";
-import { type IsOrdered, keyIdOf, takesPlaceAtOnce } from "./turns.ts";
+import { type IsOrdered, isRelay, keyIdOf, takesPlaceAtOnce } from "./turns.ts";
 
 export interface ReservationTerms {
   readonly isOrdered: IsOrdered;
@@ -41,7 +40,6 @@ export function reservePlaces(
 ): JobStep {
   const drafts = step.carries?.inserts;
   if (drafts === undefined || !drafts.some(isRelay)) return step;
-  if (drafts.length >= ATOMIC_INSERTS_MAX) return step;
   const inserts = drafts.map((draft) => {
     const job = isRelay(draft) ? decodeJob(draft as Snapshot) : undefined;
     const task = job && relayTaskOf(job.spec);
@@ -55,10 +53,6 @@ export function reservePlaces(
     return draftOfState({ ...job, spec: { ...spec, concurrencyKey } }, draft.id);
   });
   return { ...step, carries: { ...step.carries, inserts } };
-}
-
-function isRelay({ kind, index }: Omit<Draft, "shard">): boolean {
-  return kind === JOB_KIND && queueOfLane(index.lane) === RELAY_QUEUE;
 }
 
 /** For an item, that of the list which it may begin. An item's own id ends with the name of its submission. */

@@ -15,8 +15,9 @@
  * while its key still repeats its call: the last call, whose answer the key stores, ends that time.
  * order.T6. A job that waits for its parents has no place, because they may need its key; only one that has begun keeps
  * its turn. The jobs that a flow releases together join in the flow's order. order.T7. A job that has inherited its key
- * has no place before it is due, because nobody has asked for the key to wait. Its deadline actor tells it that time,
- * since nothing else may look at it while its key is paused or its queue is full. order.T8. A job that is called before the
+ * has no place before it is due, because nobody has asked for the key to wait. It lines up in a waiting room
+ * (waiting_room.ts). Its deadline actor tells it that time, since nothing else may look at it while its key is paused or its queue is full.
+ * order.T8. A job that is called before the
  * one that it follows under its unique key takes the last place, because neither could finish. order.T9. A list that has
  * inherited its key takes its place at once, because its items keep the order of their calls. But it is due as soon as a
  * job waits for it. order.T10. A job that ends without a place takes one for its undos.
@@ -25,7 +26,7 @@
 import { isBlockedBy } from "../job/blockers.ts";
 import type { Behaviour, ReducerContext, Step } from "../../runtime/actor/behaviour.ts";
 import type { ActorId } from "../../runtime/ids.ts";
-import { ARM_AHEAD_MS, ATOMIC_INSERTS_MAX } from "../../runtime/limits.ts";
+import { ARM_AHEAD_MS } from "../../runtime/limits.ts";
 import { type Draft, hasKey, type Snapshot } from "../../runtime/snapshot.ts";
 import { draftOfMoment } from "../deadline/behaviour.ts";
 import { decodeJob, encodeJob, JOB_KIND, newJob, queueOfLane } from "../job/codec.ts";
@@ -46,12 +47,13 @@ import {
   withLogLine,
   withState,
 } from "../job/step.ts";
-import { relayTaskOf } from "../job/submitting/relay.ts";
+import { RELAY_QUEUE, relayTaskOf } from "../job/submitting/relay.ts";
 import { isUndoing } from "../job/waits/state.ts";
 import { isWindingDown } from "../job/waits/winding_down.ts";
 import { entryId, leavingTicket, orderedKeyId, ticketOf, ticketOfNewJobs } from "./ids.ts";
 import { type AddressedNews, draftOfNews } from "./outbox.ts";
 import type { Place } from "./page.ts";
+import { type Seat, seatOf } from "./waiting_room.ts";
 
 /** How long after taking its turn a job can leave without an outbox entry, ms. */
 export const WATCHED_MS = 1_000;
@@ -107,6 +109,12 @@ export function isTooEarlyForPlace(job: JobState, nowMs: number): boolean {
   return joinsWhenDue(job) && job.runAtMs > nowMs + ARM_AHEAD_MS;
 }
 
+/** Undefined: the job is none that would have lined up in a waiting room. */
+function seatOfJob(id: ActorId, job: JobState): Seat | undefined {
+  const isWaiting = job.turn === undefined && joinsWhenDue(job);
+  return isWaiting ? seatOf(id, keyIdOf(job.spec), job.runAtMs) : undefined;
+}
+
 /** (order.T6) */
 function mayHavePlace(job: JobState): boolean {
   if (job.finishedAtMs !== null) return job.turn !== undefined && isWindingDown(job);
@@ -116,10 +124,14 @@ function mayHavePlace(job: JobState): boolean {
 
 /** `your-turn`: the key calls a place. Refused if the job no longer has that ticket. */
 export function takeTurn(
-  job: JobState,
+  called: JobState,
   { ticket, callsAgain, isAwaited }: Extract<JobMessage, { readonly kind: "your-turn" }>,
-  { nowMs }: ReducerContext,
+  { id, nowMs }: ReducerContext,
 ): JobStep {
+  // Its room can be faster than its deadline.
+  const isFromRoom = seatOfJob(id, called)?.ticket === ticket && mayHavePlace(called) &&
+    !isTooEarlyForPlace(called, nowMs);
+  const job = isFromRoom ? { ...called, turn: { ticket, isHeld: true } } : called;
   if (job.turn?.ticket !== ticket) return refused(job, "it no longer has that place");
   const turn = { ticket, isHeld: false };
   if (job.finishedAtMs !== null) {
@@ -207,18 +219,16 @@ export function awaitTurn(
 }
 
 /** Lets a job that has ended, moved, come back or got another time leave or join its ordered key (order.T3). */
-export function joinOrLeaveKey(
-  step: JobStep,
-  { before: job, message, context }: JobChange,
-  terms: TurnTerms,
-): JobStep {
+export function joinOrLeaveKey(asked: JobStep, change: JobChange, terms: TurnTerms): JobStep {
+  const { before: job, message, context } = change;
+  const step = leavingRoom(asked, change, terms);
   const after = step.state;
   const isOver = !mayHavePlace(after) ||
     message.kind === "go-ahead" && after.finishedAtMs === null ||
     isTooEarlyForPlace(after, context.nowMs);
   const hasMoved = after.spec.queue !== job.spec.queue ||
     after.spec.concurrencyKey !== job.spec.concurrencyKey;
-  const hadToWait = !mayHavePlace(job) || joinsWhenDue(job) && job.turn === undefined;
+  const hadToWait = !mayHavePlace(job) || joinsWhenDue(job) && (job.turn ?? after.turn) === undefined;
   const beginsUndos = job.finishedAtMs === null && job.turn === undefined && isUndoing(after); // (order.T10)
   const joins = (beginsUndos || !isOver && (hasMoved || hadToWait)) && needsTurn(after, terms) &&
     !isBlockedBy(after, "parents");
@@ -229,6 +239,16 @@ export function joinOrLeaveKey(
   if (isOver && !mayHavePlace(job)) return withMoment(step, context);
   // A job that gets another spec is made anew, and keeps its place (order.T2).
   return job.turn && !after.turn ? withTurn(step, job.turn) : step;
+}
+
+/** Has a job that ends, moves or gets another time leave its waiting room, which could outlast it by months. */
+function leavingRoom(step: JobStep, { before, context }: JobChange, terms: TurnTerms): JobStep {
+  const { id, nowMs } = context;
+  const isInRoom = isTooEarlyForPlace(before, nowMs) && needsTurn(before, terms);
+  const seat = isInRoom ? seatOfJob(id, before) : undefined;
+  if (seat === undefined || seatOfJob(id, step.state)?.ticket === seat.ticket) return step;
+  const entry = { owner: id, ticket: leavingTicket(id, seat.ticket), nowMs };
+  return withInserts(step, [draftOfNews([{ key: seat.room, leave: seat.place }], entry)]);
 }
 
 /** Lets the jobs that a job creates join their ordered keys. */
@@ -243,10 +263,13 @@ export function holdNewJobs(
 
 /** `step` with a deadline actor for the time of its job, if that is too early for its place (order.T7). */
 function withMoment(step: JobStep, context: ReducerContext): JobStep {
-  const { state: job, carries: { inserts = [] } = {} } = step;
-  const needsOne = mayHavePlace(job) && isTooEarlyForPlace(job, context.nowMs) &&
-    inserts.length < ATOMIC_INSERTS_MAX;
+  const job = step.state;
+  const needsOne = mayHavePlace(job) && isTooEarlyForPlace(job, context.nowMs);
   return needsOne ? withInserts(step, [draftOfMoment(job.spec, job.runAtMs, context)]) : step;
+}
+
+export function isRelay({ kind, index }: Omit<Draft, "shard">): boolean {
+  return kind === JOB_KIND && queueOfLane(index.lane) === RELAY_QUEUE;
 }
 
 /** Undefined: the draft is no job with a key in an ordered queue. */
@@ -299,6 +322,10 @@ function moved(
 ): JobStep {
   const { id, nowMs } = context;
   const ticket = ticketOf(context.unique);
+  const seat = joins ? seatOfJob(id, job) : undefined;
+  if (seat && seat.room === seatOf(id, keyIdOf(step.state.spec), step.state.runAtMs).room) {
+    return joinedThroughRoom(step, seat, context);
+  }
   const news: AddressedNews[] = [];
   // A held job is skipped when it is called.
   // That a job has wound down is no event, so nobody tells its key directly.
@@ -312,15 +339,25 @@ function moved(
     news.push({ key: keyIdOf(spec), join: [[id, ticket]], ...(isFollowed && { isFollowed }) });
   }
   const next = withTurn(step, joins ? { ticket, isHeld: true } : undefined);
-  const inserts = step.carries?.inserts ?? [];
-  // Only an end can fill a commit. The key then learns of it directly, or by its own check.
-  if (news.length === 0 || inserts.length >= ATOMIC_INSERTS_MAX) return next;
+  if (news.length === 0) return next;
   const terms = joins ? { ticket, afterMs } : {
     ticket: leavingTicket(id, job.turn!.ticket),
     afterMs: hasWoundDown ? 0 : LEAVE_ANYWAY_AFTER_MS,
   };
-  const entry = draftOfNews(news, { owner: id, nowMs, ...terms });
-  return { ...next, carries: { ...next.carries, inserts: [...inserts, entry] } };
+  return withInserts(next, [draftOfNews(news, { owner: id, nowMs, ...terms })]);
+}
+
+/** (order.WR1, order.WR2) */
+function joinedThroughRoom(
+  step: JobStep,
+  { room, place, ticket }: Seat,
+  { id, nowMs, unique }: ReducerContext,
+): JobStep {
+  const direct: AddressedNews = { key: keyIdOf(step.state.spec), join: [[id, ticket]] };
+  return withInserts(withTurn(step, { ticket, isHeld: true }), [
+    draftOfNews([{ key: room, join: [place] }], { owner: id, nowMs, ticket: ticketOf(unique) }),
+    draftOfNews([direct], { owner: id, nowMs, ticket, afterMs: JOIN_ANYWAY_AFTER_MS }),
+  ]);
 }
 
 function withTurn(step: JobStep, turn: JobState["turn"]): JobStep {
@@ -328,10 +365,7 @@ function withTurn(step: JobStep, turn: JobState["turn"]): JobStep {
   return withState(step, turn === undefined ? rest : { ...rest, turn });
 }
 
-/**
- * Jobs in a commit that has no room for the entry join when they would start. An early one for whose deadline actor it
- * has no room joins now, and makes that actor when its key calls it (order.T7).
- */
+/** `step` with one entry that has its new jobs join their keys, or if they are early, their waiting rooms (order.T7). */
 function withNewJobsHeld<State extends CreatesJobs, Reply, Effect>(
   step: Step<State, Reply, Effect>,
   { isOrdered, context, lackMoments = false, reserved }: {
@@ -344,29 +378,31 @@ function withNewJobsHeld<State extends CreatesJobs, Reply, Effect>(
   },
 ): Step<State, Reply, Effect> {
   const drafts = step.carries?.inserts;
-  if (drafts === undefined || drafts.length >= ATOMIC_INSERTS_MAX) return step;
+  if (drafts === undefined) return step;
   const ticket = ticketOfNewJobs(context);
   const places = new Map<ActorId, Place[]>();
   const inserts = [...drafts];
+  const lineUp = (seat: Seat | undefined) => {
+    if (seat) places.getOrInsert(seat.room, []).push(seat.place);
+  };
   for (const [at, draft] of drafts.entries()) {
+    const task = isRelay(draft) ? relayTaskOf(decodeJob(draft as Snapshot).spec) : undefined;
+    if (task && isOrdered(task.spec.queue)) {
+      const made = newJob(task.spec, context.nowMs);
+      if (isTooEarlyForPlace(made, context.nowMs)) lineUp(seatOfJob(task.id, made));
+    }
     const job = jobInOrderedQueue(draft, isOrdered);
     if (job === undefined || job.turn !== undefined || !takesPlace(job.spec)) continue;
-    const task = relayTaskOf(job.spec);
     if (task?.place) places.getOrInsert(keyIdOf(task.spec), []).push(task.place); // (order.RV1)
-    const isEarly = isTooEarlyForPlace(job, context.nowMs);
-    if (isEarly && !lackMoments) continue;
-    if (isEarly && inserts.length + 1 < ATOMIC_INSERTS_MAX) {
-      inserts.push(draftOfMoment(job.spec, job.runAtMs, { ...context, id: draft.id }));
+    if (isTooEarlyForPlace(job, context.nowMs)) {
+      lineUp(seatOfJob(draft.id, job));
+      if (lackMoments) inserts.push(draftOfMoment(job.spec, job.runAtMs, { ...context, id: draft.id }));
     } else {
       places.getOrInsert(keyIdOf(job.spec), []).push([draft.id, reserved ?? ticket]);
       inserts[at] = heldDraft(draft, reserved ?? ticket);
     }
   }
-  if (places.size === 0) {
-    return inserts.length === drafts.length
-      ? step
-      : { ...step, carries: { ...step.carries, inserts } };
-  }
+  if (places.size === 0) return step;
   const { lastJoin } = step.state;
   const after = lastJoin !== undefined && { after: entryId(context.id, lastJoin) }; // (order.T4)
   const news = Array.from(places, ([key, join], at) => ({ key, join, ...(at === 0 && after) }));

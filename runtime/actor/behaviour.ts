@@ -57,7 +57,7 @@ export interface AtomicWrites {
   readonly body?: string;
   /** In place of `body`: it isn't written, because a read makes it of the stored body and `lines`. */
   readonly bodyInMemory?: string;
-  /** Actors to insert in the actor's own shard, unless their ids exist; at most `ATOMIC_INSERTS_MAX`. */
+  /** Actors to insert in the actor's own shard, unless their ids exist; at most `CARRIED_INSERTS_MAX`. */
   readonly inserts?: readonly Omit<Draft, "shard">[];
   /** Lines for one of the actor's own journals. */
   readonly lines?: { readonly stream: string; readonly texts: readonly string[] };

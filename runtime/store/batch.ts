@@ -8,8 +8,8 @@ import { invariant, InvariantError } from "../fault.ts";
 import { type ShardId, shardOf } from "../ids.ts";
 import { utf8Bytes } from "../json/text.ts";
 import {
-  ATOMIC_INSERTS_MAX,
   BATCH_WRITES_MAX,
+  CARRIED_INSERTS_MAX,
   FIND_ANY_MAX,
   FIND_LIMIT_MAX,
   LABELS_MAX,
@@ -52,7 +52,7 @@ export function checkBatch(batch: readonly Write[], shards: number): void {
 
 function checkAtomicWrites({ shard, carries }: Transition, shards: number): void {
   const inserts = carries?.inserts ?? [];
-  invariant(inserts.length <= ATOMIC_INSERTS_MAX, `a transition with ${inserts.length} inserts`);
+  invariant(inserts.length <= CARRIED_INSERTS_MAX, `a transition with ${inserts.length} inserts`);
   for (const draft of inserts) {
     const own = shardOf(draft.id, shards);
     invariant(own === shard && draft.shard === shard, `${draft.id} is not of shard ${shard}`);

@@ -49,7 +49,7 @@ export interface TransitionWrites {
   /** The actor's body from now on; absent: it stays. */
   readonly body?: string;
   /**
-   * Actors to insert in the same shard; those whose ids exist are left out (store.S3). At most `ATOMIC_INSERTS_MAX`.
+   * Actors to insert in the same shard; those whose ids exist are left out (store.S3). At most `CARRIED_INSERTS_MAX`.
    */
   readonly inserts?: readonly Draft[];
   /** Lines for one of the actor's own journals. */

@@ -1,5 +1,7 @@
 /** A job that has inherited its ordered key takes its place when it is due (order.T7), and such a list at once (order.T9). */
 import assert from "node:assert/strict";
+import { SUBMITTED_ACTORS_MAX } from "../../actors/job/submitting/submission.ts";
+import { ORDERED_KEY_KIND } from "../../actors/order/behaviour.ts";
 import { jobRequestOf } from "../../services/import/exported.ts";
 import { commandNode } from "../support/command_node.ts";
 import { fatal } from "../support/workflow_node.ts";
@@ -25,6 +27,12 @@ function setup() {
         Promise.all(Array.from({ length }, () => ctx.submit("remind", "reminder", LATER))),
       async submitsAll(ctx, calls: { name: string; payload: unknown }[]) {
         for (const { name, payload, ...options } of calls) await ctx.submit(name, payload, options);
+      },
+      async fills(ctx) {
+        await Promise.race([ctx.call("holds", null), ctx.sleep("2s")]);
+        for (let n = 0; n < SUBMITTED_ACTORS_MAX; n++) {
+          await ctx.submit("note", n, { queue: "paused", ...n % 2 && { id: `n${n}` } });
+        }
       },
       async submitsBoth(ctx) {
         await ctx.step("item", () => ctx.submit("digest", 1));
@@ -90,6 +98,43 @@ for (const [way, options] of Object.entries(WAYS)) {
     assert.deepEqual([await log(reminder.id), warnings], [[], []]);
   });
 }
+
+for (const [way, options] of Object.entries({ "a delay": LATER, "a time": WAYS["a time"] })) {
+  Deno.test(`reminders with ${way} that are due together keep the order of the calls`, async () => {
+    const { pass, ran, run } = setup();
+    const numbers = Array.from({ length: 96 }, (_, at) => at);
+    const kinds = (n: number) => [{}, { id: `r${n}` }, { unique: { key: `r${n}` } }][n % 3];
+    await run(
+      "submitsAll",
+      numbers.map((n) => ({ name: "remind", payload: n, ...options, ...kinds(n) })),
+    );
+    await run("note", "next");
+    await pass("9d");
+    assert.deepEqual(ran, ["next", ...numbers]);
+  });
+}
+
+Deno.test("reminders of several jobs for one time keep the order of the calls", async () => {
+  const { client, pass, ran, run } = setup();
+  const numbers = Array.from({ length: 12 }, (_, at) => at);
+  for (const n of numbers) {
+    await run("submits", ["remind", n, { ...WAYS["a time"], id: `r${n}`, priority: n % 3 }]);
+  }
+  await client.job("r0").cancel();
+  await client.job("r5").update({ runAt: "2027-01-14T12:00:00Z" });
+  await pass("9d");
+  assert.deepEqual(ran, [...numbers.filter((n) => n !== 0 && n !== 5), 5]);
+});
+
+Deno.test("a reminder that is cancelled or put off leaves no place behind", async () => {
+  const { world, pass, remind } = setup();
+  const reminder = await remind();
+  await reminder.update({ delay: "4d" });
+  await (await remind({ delay: "2d" })).cancel();
+  await pass("5m");
+  const query = { kind: ORDERED_KEY_KIND, labels: [], order: "oldest", limit: 9 } as const;
+  assert.deepEqual((await world.system.find(query)).snapshots, []);
+});
 
 Deno.test("a reminder that names the key blocks it", async () => {
   const { pass, ran, run, remind } = setup();
@@ -291,6 +336,18 @@ Deno.test("more reminders than a commit has deadlines for are not overtaken eith
   await orrery("tenant resume account-7");
   await pass("1m");
   assert.deepEqual([ran.length, ran.at(-1)], [92, "after"]);
+});
+
+Deno.test("the jobs of a full commit take their places at once", async () => {
+  const { client, pass, ran } = setup();
+  await client.queues.put("paused", { paused: true, perKey: { ordered: true, inherit: true } });
+  // Its end also has news for both keys, its child, and its deadline.
+  await client.submit("fills", null, { ...ACCOUNT, unique: { key: "k" } });
+  await pass("10s");
+  await client.submit("note", "after", { ...ACCOUNT, queue: "paused" });
+  await client.queues.put("paused", { paused: false });
+  await pass("1m");
+  assert.deepEqual(ran, [...Array(SUBMITTED_ACTORS_MAX).keys(), "after"]);
 });
 
 Deno.test("an item that inherits the key gets no warning about its order", async () => {
