@@ -47,6 +47,7 @@ import {
   withLogLine,
   withState,
 } from "../job/step.ts";
+import { outOfCallersTurn } from "../job/submitting/retried_undo.ts";
 import { RELAY_QUEUE, relayTaskOf } from "../job/submitting/relay.ts";
 import { isUndoing } from "../job/waits/state.ts";
 import { isWindingDown } from "../job/waits/winding_down.ts";
@@ -221,14 +222,15 @@ export function awaitTurn(
 /** Lets a job that has ended, moved, come back or got another time leave or join its ordered key (order.T3). */
 export function joinOrLeaveKey(asked: JobStep, change: JobChange, terms: TurnTerms): JobStep {
   const { before: job, message, context } = change;
-  const step = leavingRoom(asked, change, terms);
+  const step = leavingRoom(outOfCallersTurn(asked, change), change, terms);
   const after = step.state;
   const isOver = !mayHavePlace(after) ||
     message.kind === "go-ahead" && after.finishedAtMs === null ||
     isTooEarlyForPlace(after, context.nowMs);
   const hasMoved = after.spec.queue !== job.spec.queue ||
     after.spec.concurrencyKey !== job.spec.concurrencyKey;
-  const hadToWait = !mayHavePlace(job) || joinsWhenDue(job) && (job.turn ?? after.turn) === undefined;
+  const hadToWait = !mayHavePlace(job) ||
+    joinsWhenDue(job) && (job.turn ?? after.turn) === undefined;
   const beginsUndos = job.finishedAtMs === null && job.turn === undefined && isUndoing(after); // (order.T10)
   const joins = (beginsUndos || !isOver && (hasMoved || hadToWait)) && needsTurn(after, terms) &&
     !isBlockedBy(after, "parents");
@@ -396,7 +398,9 @@ function withNewJobsHeld<State extends CreatesJobs, Reply, Effect>(
     if (task?.place) places.getOrInsert(keyIdOf(task.spec), []).push(task.place); // (order.RV1)
     if (isTooEarlyForPlace(job, context.nowMs)) {
       lineUp(seatOfJob(draft.id, job));
-      if (lackMoments) inserts.push(draftOfMoment(job.spec, job.runAtMs, { ...context, id: draft.id }));
+      if (lackMoments) {
+        inserts.push(draftOfMoment(job.spec, job.runAtMs, { ...context, id: draft.id }));
+      }
     } else {
       places.getOrInsert(keyIdOf(job.spec), []).push([draft.id, reserved ?? ticket]);
       inserts[at] = heldDraft(draft, reserved ?? ticket);

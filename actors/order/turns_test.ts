@@ -29,7 +29,7 @@ Deno.test("a job whose deadline doesn't come joins when it is woken, but not ear
     assert.equal(stepOf(REMINDER, { kind }, NOW_MS).state, REMINDER);
     const { state, carries } = stepOf(REMINDER, { kind }, DUE_MS);
     assert.deepEqual([state.turn?.isHeld, state.running], [true, null]);
-    assert.deepEqual(carries?.inserts?.map((one) => one.kind), ["order-news"]);
+    assert.deepEqual(carries?.inserts?.map((one) => one.kind), ["order-news", "order-news"]); // (order.WR2)
   }
 });
 

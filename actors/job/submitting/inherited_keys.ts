@@ -20,7 +20,7 @@ import { isItem } from "../collect/list.ts";
 import type { JobSpec } from "../spec.ts";
 import { type JobChange, type JobStep, withState } from "../step.ts";
 import { childrenOf } from "../waits/outbox.ts";
-import { holdsKey, UNIQUE_TURN } from "../waits/winding_down.ts";
+import { holdsKey, turnOf, UNIQUE_TURN } from "../waits/winding_down.ts";
 import { isChildId } from "./child_ids.ts";
 import { relayJob, relayTaskOf } from "./relay.ts";
 
@@ -91,11 +91,6 @@ function withKeys(
   if (keyWarning !== undefined || warning === undefined) return keyed; // (submit.IK3)
   const line = `${new Date(nowMs).toISOString()} ${warning}`;
   return withState(keyed, { ...step.state, keyWarning: line });
-}
-
-/** Names of queues have no spaces. */
-function turnOf({ queue, concurrencyKey }: JobSpec): string {
-  return `${queue} ${concurrencyKey}`;
 }
 
 function keyedJob(

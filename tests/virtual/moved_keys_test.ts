@@ -1,0 +1,52 @@
+/** A child or an undo that is retried by hand doesn't run beside the next job of its caller's key. */
+import assert from "node:assert/strict";
+import { commandNode } from "../support/command_node.ts";
+import { fatal } from "../support/workflow_node.ts";
+
+const ORDERED = { concurrencyKey: "seat-7" };
+
+/** `first` has ended and left a failed job of `flaky`, and the key's next job waits for a signal. */
+async function setup(first: string, key: object, options: object = {}) {
+  const ran: string[] = [];
+  let isDown = true;
+  const node = commandNode({
+    async undoes(ctx) {
+      await ctx.step("book", () => null, { undo: { name: "flaky", ...options } });
+      throw fatal("declined");
+    },
+    calls: (ctx) => ctx.call("flaky", null, options),
+    fansOut: (ctx) => ctx.callEach("flaky", [1], { name: "items", ...options }).then(() => {}),
+    async flaky(ctx) {
+      await ctx.step("first", () => null);
+      if (isDown) throw fatal("down");
+      ran.push("flaky");
+    },
+    async next(ctx) {
+      await ctx.waitFor("go");
+      ran.push("next");
+    },
+  }, { queues: { default: { perKey: { ordered: true, inherit: true } } } });
+  const { client, pass } = node;
+  const parent = await client.submit(first, null, key);
+  await pass("5s");
+  const next = await client.submit("next", null, key);
+  await pass("5s");
+  isDown = false;
+  const { jobs } = await client.jobs({ name: "flaky" });
+  const finish = async () => {
+    await pass("5s");
+    await next.signal("go");
+    await pass("5s");
+  };
+  return { ...node, ran, parent, next, flaky: client.job(jobs[0]!.id), finish };
+}
+
+for (const options of [{}, { fromStart: true }, { fromStep: "first" }]) {
+  Deno.test(`an undo that is retried with ${JSON.stringify(options)} waits for its ordered key`, async () => {
+    const { ran, parent, flaky, finish } = await setup("undoes", ORDERED);
+    await flaky.retry(options);
+    await finish();
+    assert.deepEqual(ran, ["next", "flaky"]);
+    await parent.retry();
+  });
+}
