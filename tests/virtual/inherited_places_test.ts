@@ -45,7 +45,10 @@ function setup() {
         throw fatal("declined");
       },
     },
-    { queues: { default: { perKey: { ordered: true, inherit: true } } } },
+    {
+      queues: { default: { perKey: { ordered: true, inherit: true } } },
+      webhooks: { allowPrivate: true },
+    },
     {
       log: (level, text) => void (level === "warn" && warnings.push(text)),
     },
@@ -339,10 +342,30 @@ Deno.test("more reminders than a commit has deadlines for are not overtaken eith
 });
 
 Deno.test("the jobs of a full commit take their places at once", async () => {
-  const { client, pass, ran } = setup();
+  const { client, send, pass, ran } = setup();
   await client.queues.put("paused", { paused: true, perKey: { ordered: true, inherit: true } });
-  // Its end also has news for both keys, its child, and its deadline.
-  await client.submit("fills", null, { ...ACCOUNT, unique: { key: "k" } });
+  // Its end also has news for its key, its child, its flow, and a webhook.
+  await using server = Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen() {} },
+    () => new Response(),
+  );
+  const post = async (path: string, body: object = {}) => {
+    const init = {
+      method: "POST",
+      headers: { "content-type": "application/json" },
+      body: JSON.stringify(body),
+    };
+    const answer = await send(`http://localhost${path}`, init);
+    assert.ok(answer.ok, await answer.text());
+  };
+  await post("/webhook", {
+    id: "in",
+    url: `http://127.0.0.1:${server.addr.port}`,
+    states: ["completed"],
+  });
+  await post("/webhook/in/pause");
+  await pass("5s");
+  await post("/flow", { jobs: [{ key: "fills", job: { name: "fills", ...ACCOUNT } }] });
   await pass("10s");
   await client.submit("note", "after", { ...ACCOUNT, queue: "paused" });
   await client.queues.put("paused", { paused: false });

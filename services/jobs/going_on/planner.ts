@@ -22,6 +22,7 @@ import { causesOf } from "../../../actors/job/waits/failed_calls.ts";
 import type { ActorId } from "../../../runtime/ids.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { isPlainRetry, Outlooks } from "../in_flow/outlook.ts";
+import { refusalOfMovedKey } from "../moved_key.ts";
 import { readEach } from "../read_each.ts";
 import type { RetryOptions, Unmet } from "../requests.ts";
 import { entriesOf, follows } from "../rerun/entries.ts";
@@ -90,14 +91,17 @@ export class Planner {
   ) {}
 
   /** For a retry with the planner's terms. */
-  of(subject: Subject): Promise<Plan | Unmet> {
-    return isPlainRetry(this.terms) ? this.#ofRetry(subject) : this.ofChange(subject);
+  async of(subject: Subject): Promise<Plan | Unmet> {
+    if (isPlainRetry(this.terms)) return await this.#ofRetry(subject);
+    const plan = await this.ofChange(subject);
+    return "kind" in plan ? plan : await refusalOfMovedKey(this.standings, subject) ?? plan;
   }
 
   async #ofRetry(subject: Subject): Promise<Plan | Unmet> {
     const { ancestors, compensation, ...line } = await this.#lineOf(subject);
     const path = [subject, ...ancestors];
-    const refusal = await this.#refusalOf(subject, ancestors) ?? compensation;
+    const refusal = await this.#refusalOf(subject, ancestors) ?? compensation ??
+      await refusalOfMovedKey(this.standings, path.at(-1)!);
     if (refusal !== undefined) return refusal;
     const [repairs, unrepaired]: [Stop[], Subject[]] = [[], []];
     for (const [at, one] of path.entries()) {
