@@ -1,10 +1,13 @@
 import assert from "node:assert/strict";
+import { actorId } from "../../runtime/ids.ts";
+import { ATOMIC_INSERTS_MAX } from "../../runtime/limits.ts";
+import { draftOfJob } from "../job/codec.ts";
 import { decide } from "../job/decision.ts";
 import type { JobMessage } from "../job/messages.ts";
 import type { JobState } from "../job/state.ts";
 import { contextOf, jobIn, NOW_MS, specOf } from "../job/testing/samples.ts";
 import { PLAIN_TERMS } from "../job/testing/wiring.ts";
-import { isWatched, WATCHED_MS } from "./turns.ts";
+import { holdNewJobs, isWatched, WATCHED_MS } from "./turns.ts";
 
 Deno.test("a job isn't watched again when the clock is set back (order.T5)", () => {
   const takenAtMs = 100_000;
@@ -41,4 +44,19 @@ Deno.test("a job that 0.10.0 stored with an early place gives it up when it is c
     assert.deepEqual([state.turn, reply?.kind], [undefined, "refused"]);
     assert.deepEqual(stepOf(stored, call, DUE_MS).state.turn, { ticket: "t", isHeld: false });
   }
+});
+
+Deno.test("the jobs of a full commit join their key with that commit (order.T4)", () => {
+  const spec = specOf({ concurrencyKey: "a" });
+  const inserts = Array.from(
+    { length: ATOMIC_INSERTS_MAX },
+    (_, at) => draftOfJob(spec, { id: actorId(`new-${at}`), nowMs: NOW_MS }),
+  );
+  const before = jobIn("running");
+  const { carries } = holdNewJobs(
+    { state: before, effects: [], carries: { inserts } },
+    { before, message: { kind: "overdue" }, context: contextOf({ nowMs: NOW_MS }) },
+    { isOrdered: () => true },
+  );
+  assert.equal(carries?.inserts?.at(-1)?.kind, "order-news");
 });

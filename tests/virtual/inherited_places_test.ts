@@ -1,6 +1,5 @@
 /** A job that has inherited its ordered key takes its place when it is due (order.T7), and such a list at once (order.T9). */
 import assert from "node:assert/strict";
-import { SUBMITTED_ACTORS_MAX } from "../../actors/job/submitting/submission.ts";
 import { ORDERED_KEY_KIND } from "../../actors/order/behaviour.ts";
 import { jobRequestOf } from "../../services/import/exported.ts";
 import { commandNode } from "../support/command_node.ts";
@@ -28,12 +27,6 @@ function setup() {
       async submitsAll(ctx, calls: { name: string; payload: unknown }[]) {
         for (const { name, payload, ...options } of calls) await ctx.submit(name, payload, options);
       },
-      async fills(ctx) {
-        await Promise.race([ctx.call("holds", null), ctx.sleep("2s")]);
-        for (let n = 0; n < SUBMITTED_ACTORS_MAX; n++) {
-          await ctx.submit("note", n, { queue: "paused", ...n % 2 && { id: `n${n}` } });
-        }
-      },
       async submitsBoth(ctx) {
         await ctx.step("item", () => ctx.submit("digest", 1));
         await ctx.sleep("1s");
@@ -45,10 +38,7 @@ function setup() {
         throw fatal("declined");
       },
     },
-    {
-      queues: { default: { perKey: { ordered: true, inherit: true } } },
-      webhooks: { allowPrivate: true },
-    },
+    { queues: { default: { perKey: { ordered: true, inherit: true } } } },
     {
       log: (level, text) => void (level === "warn" && warnings.push(text)),
     },
@@ -339,38 +329,6 @@ Deno.test("more reminders than a commit has deadlines for are not overtaken eith
   await orrery("tenant resume account-7");
   await pass("1m");
   assert.deepEqual([ran.length, ran.at(-1)], [92, "after"]);
-});
-
-Deno.test("the jobs of a full commit take their places at once", async () => {
-  const { client, send, pass, ran } = setup();
-  await client.queues.put("paused", { paused: true, perKey: { ordered: true, inherit: true } });
-  // Its end also has news for its key, its child, its flow, and a webhook.
-  await using server = Deno.serve(
-    { hostname: "127.0.0.1", port: 0, onListen() {} },
-    () => new Response(),
-  );
-  const post = async (path: string, body: object = {}) => {
-    const init = {
-      method: "POST",
-      headers: { "content-type": "application/json" },
-      body: JSON.stringify(body),
-    };
-    const answer = await send(`http://localhost${path}`, init);
-    assert.ok(answer.ok, await answer.text());
-  };
-  await post("/webhook", {
-    id: "in",
-    url: `http://127.0.0.1:${server.addr.port}`,
-    states: ["completed"],
-  });
-  await post("/webhook/in/pause");
-  await pass("5s");
-  await post("/flow", { jobs: [{ key: "fills", job: { name: "fills", ...ACCOUNT } }] });
-  await pass("10s");
-  await client.submit("note", "after", { ...ACCOUNT, queue: "paused" });
-  await client.queues.put("paused", { paused: false });
-  await pass("1m");
-  assert.deepEqual(ran, [...Array(SUBMITTED_ACTORS_MAX).keys(), "after"]);
 });
 
 Deno.test("an item that inherits the key gets no warning about its order", async () => {
