@@ -167,12 +167,12 @@ Deno.test("a person can complete the failed job while that one still runs", asyn
 
 Deno.test("whoever completes a child is told of the job that its parent's failure has created", async () => {
   const { node, client, notices } = shop({
-    charge: { onFailure: undefined },
-    main: { onFailure: "notify", run: (ctx) => ctx.call("charge") },
+    pay: { run: declined },
+    main: { onFailure: "notify", run: (ctx) => ctx.call("pay") },
   });
   await client.submit("main", null, { id: "m" });
   await node.pass("1m");
-  const child = client.job(only((await client.jobs({ name: "charge" })).jobs).id);
+  const child = client.job(only((await client.jobs({ name: "pay" })).jobs).id);
   const { warnings = [] } = await child.complete("paid");
   assert.ok(only(warnings).includes(`${only(await notices()).id} for the failure of m`));
 });
