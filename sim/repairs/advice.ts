@@ -3,17 +3,25 @@
  * @module
  */
 
+export interface RetryBody {
+  readonly fromStart?: true;
+  readonly fromStep?: string;
+  readonly onlyFailed?: true;
+  readonly rerunId?: string;
+  readonly resumeFlow?: true;
+}
+
 export type Advice =
   /** A plain retry of another job, or of the refused one's parent. */
   | { readonly kind: "job"; readonly id: string }
   | { readonly kind: "parent" }
   /** A retry of the same job with these options. `isTold`: the text says that keys will be new. */
-  | { readonly kind: "options"; readonly body: object; readonly isTold: boolean };
+  | { readonly kind: "options"; readonly body: RetryBody; readonly isTold: boolean };
 
 /** Undefined: it names nothing to do now. */
 export function adviceOf(text: string): Advice | undefined {
   const isTold = /new idempotency key/.test(text);
-  const withOptions = (body: object): Advice => ({ kind: "options", body, isTold });
+  const withOptions = (body: RetryBody): Advice => ({ kind: "options", body, isTold });
   const ways: [RegExp, (match: string) => Advice][] = [
     [/[Rr]etry the job (?!with\b)([^\s,]+)/, (id) => ({ kind: "job", id })],
     [/[Rr]etry (?:the|its) parent/, () => ({ kind: "parent" })],
@@ -22,6 +30,7 @@ export function adviceOf(text: string): Advice | undefined {
       (fromStep) =>
         withOptions({ fromStep, ...text.includes("onlyFailed") && { onlyFailed: true } }),
     ],
+    [/resumeFlow/, () => withOptions({ resumeFlow: true })],
     [/(?<!completed; use )fromStart/, () => withOptions({ fromStart: true })],
   ];
   const found = ways.flatMap(([pattern, make]) => {

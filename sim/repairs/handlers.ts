@@ -16,10 +16,10 @@ export const COMPENSATE = "compensate";
 const BACKOFF_MS = 100;
 
 /** The handler and the options of the job for this work. */
-export function jobOf({ isRemote, attempts }: Work): { name: string; options: object } {
+export function jobOf({ isRemote, retry }: Work): { name: string; options: object } {
   return {
     name: isRemote ? "remote" : "local",
-    options: { retry: { attempts, base: BACKOFF_MS } },
+    options: { retry: { ...retry, base: BACKOFF_MS } },
   };
 }
 

@@ -4,6 +4,7 @@
  */
 import { decodeJob, JOB_KIND } from "../../actors/job/codec.ts";
 import type { JobState } from "../../actors/job/state.ts";
+import { NEVER_MS } from "../../actors/job/waits/state.ts";
 import type { Store } from "../../runtime/store/port.ts";
 import { wrapStore } from "../../runtime/store/wrapped_driver.ts";
 import { idsOf } from "../repeats/checker.ts";
@@ -23,7 +24,11 @@ export class Jobs {
   commits = 0;
   readonly #jobs = new Map<string, SeenJob>();
 
-  constructor(inner: Store, private readonly reports: Reports) {
+  constructor(
+    inner: Store,
+    private readonly reports: Reports,
+    private readonly changed: (job: SeenJob, before: JobState | undefined) => void,
+  ) {
     this.store = {
       ...wrapStore(inner, (_op, work) => work()),
       apply: async (batch) => {
@@ -55,11 +60,23 @@ export class Jobs {
   #read(id: string, state: JobState): void {
     const before = this.#jobs.get(id);
     const name = before?.name ?? nameOf(id, state);
-    this.#jobs.set(id, { id, name, state });
-    if (before?.state.state === state.state) return;
-    const error = state.error && state.state !== "running" ? ` (${state.error.name})` : "";
-    this.reports.note(name, `job ${name} is ${before ? "" : "created, "}${state.state}${error}`);
+    const job = { id, name, state };
+    this.#jobs.set(id, job);
+    if (before?.state.state !== state.state) this.#note(job, before === undefined);
+    this.changed(job, before?.state);
   }
+
+  #note({ name, state }: SeenJob, isNew: boolean): void {
+    const error = state.error && state.state !== "running" ? ` (${state.error.name})` : "";
+    this.reports.note(
+      name,
+      `job ${name} is ${isNew ? "created, " : ""}${isHeld(state) ? "held" : state.state}${error}`,
+    );
+  }
+}
+
+export function isHeld({ state, runAtMs }: JobState): boolean {
+  return state === "retrying" && runAtMs === NEVER_MS;
 }
 
 function nameOf(id: string, { spec }: JobState): string {

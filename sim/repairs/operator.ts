@@ -3,11 +3,15 @@
  * refusal. They ask for no new key unless a refusal advises that.
  * @module
  */
+import { fanOutOfItem } from "../../actors/job/submitting/child_ids.ts";
+import { delay } from "../../runtime/async.ts";
+import type { Clock } from "../../runtime/clock.ts";
 import type { Balancer } from "../streams/balancer.ts";
 import type { Random } from "../world/random.ts";
-import { adviceOf } from "./advice.ts";
-import type { Jobs, SeenJob } from "./jobs.ts";
-import type { RepairPlan, Way } from "./plan.ts";
+import { adviceOf, type RetryBody } from "./advice.ts";
+import type { Completions } from "./completions.ts";
+import { isHeld, type Jobs, type SeenJob } from "./jobs.ts";
+import type { RepairPlan, Way, Work } from "./plan.ts";
 import type { Provider, Reports } from "./provider.ts";
 
 const REQUEST_MS = 2_000;
@@ -22,30 +26,89 @@ interface BulkAnswer {
 export interface OperatorOptions {
   readonly plan: RepairPlan;
   readonly random: Random;
+  readonly clock: Pick<Clock, "after">;
   readonly balancer: Balancer;
   readonly jobs: Jobs;
   readonly provider: Provider;
+  readonly completions: Completions;
   readonly reports: Reports;
+  /** Kills a node soon, unless the faults have ended. */
+  readonly crash: () => void;
 }
 
 export class Operator {
+  /** The jobs whose flows they have resumed, although they were told that a compensation has run. */
+  readonly compensated = new Set<string>();
+
   constructor(private readonly options: OperatorOptions) {}
 
   /** Retries what has failed, once. */
   async repair(): Promise<void> {
     const { plan, random, jobs } = this.options;
-    // No list of failures has the orders that they have cancelled.
-    for (const { id } of plan.orders) {
-      if (jobs.get(id)?.state.state === "cancelled") await this.#retry(id);
+    if (plan.settles) await Promise.all(jobs.all.map((job) => this.#settle(job)));
+    const way = random.pick(plan.ways);
+    for (const { id, state } of jobs.all) {
+      // No list of failures has the jobs that they have cancelled, and only the inbox has held ones.
+      const isCancelled = state.state === "cancelled" && state.spec.submittedBy === undefined;
+      if (isCancelled || isHeld(state) && way !== "inbox") await this.#retry(id);
     }
-    const failed = jobs.all.filter(({ state }) => state.state === "failed");
-    if (failed.length > 0) await this.#repairBy(random.pick(plan.ways), failed);
+    const failed = jobs.all.filter(({ state }) => state.state === "failed" || isHeld(state));
+    if (failed.length > 0) await this.#repairBy(way, failed);
+  }
+
+  /** Retries the jobs of the inbox, except items, which stay in it when their workflow goes on. False: there were none. */
+  async clearInbox(): Promise<boolean> {
+    const groups = await this.#inbox();
+    let isBusy = groups === undefined;
+    for (const group of groups ?? []) {
+      const path = `/jobs?failure=${encodeURIComponent(group)}`;
+      const answer = await this.#send<{ jobs?: { id: string }[] }>(path);
+      isBusy ||= answer?.body.jobs === undefined;
+      for (const { id } of answer?.body.jobs ?? []) {
+        if (this.#belongsToItem(id)) continue;
+        isBusy = true;
+        await this.#retry(id);
+      }
+    }
+    return isBusy;
+  }
+
+  #belongsToItem(id: string | undefined): boolean {
+    return id !== undefined && (fanOutOfItem(id) !== undefined ||
+      this.#belongsToItem(this.options.jobs.get(id)!.state.spec.submittedBy));
   }
 
   /** The ids of the inbox's groups. Undefined: no answer has come. */
-  async inbox(): Promise<string[] | undefined> {
+  async #inbox(): Promise<string[] | undefined> {
     const answer = await this.#send<{ failures: { id: string }[] }>("/failures");
     return answer?.status === 200 ? answer.body.failures.map(({ id }) => id) : undefined;
+  }
+
+  /** May complete a job whose effect the provider has, while something else happens to it. */
+  async #settle(job: SeenJob): Promise<void> {
+    const { random, provider, completions, reports, clock, crash } = this.options;
+    const { id, name, state } = job;
+    const work: Partial<Work> | null = JSON.parse(state.spec.payload);
+    if (work === null || !("charge" in work) || state.state === "completed") return;
+    const receipt = provider.lookUp(work.charge!, id);
+    if (receipt === undefined || random.chance(0.3)) return;
+    const complete = async () => {
+      const result = completions.resultOf(receipt);
+      const answer = await this.#send(`${pathOf(id)}/complete`, { result });
+      reports.note(name, `operator: completes ${name}: ${answer?.status ?? "no answer"}`);
+      if (answer !== undefined) completions.answered(job, result, answer.status);
+    };
+    const rivals = {
+      "nothing": () => {},
+      "a completion": complete,
+      "a retry": () => this.#retry(id),
+      "a cancellation": () => this.#send("/jobs/cancel", { ids: [id] }),
+      "a crash": crash,
+    };
+    const [title, rival] = random.pick(Object.entries(rivals));
+    reports.note(name, `operator: completes ${name}, which is ${state.state}, beside ${title}`);
+    const soon = (act: () => unknown) => delay(random.int(0, 15), { clock }).then(act);
+    await Promise.all([soon(complete), soon(rival)]);
   }
 
   async #repairBy(way: Way, failed: readonly SeenJob[]): Promise<void> {
@@ -58,7 +121,6 @@ export class Operator {
       case "top jobs":
         return void await retryEach(failed.filter((job) => parentOf(job) === undefined));
       case "deepest jobs":
-        // Only if that changes nothing do they go one level up.
         for (const { id } of failed.toSorted((one, other) => other.name.length - one.name.length)) {
           if (this.options.jobs.get(id)!.state.state === "failed") await this.#retry(id);
         }
@@ -68,7 +130,7 @@ export class Operator {
       case "ids":
         return await this.#retryAll("the failed jobs by id", { ids: failed.map(({ id }) => id) });
       case "inbox":
-        for (const failure of await this.inbox() ?? []) {
+        for (const failure of await this.#inbox() ?? []) {
           await this.#retryAll("a group", { failure });
         }
         return;
@@ -98,7 +160,7 @@ export class Operator {
     this.options.reports.note(id, `operator: retries the flow: ${outcome}`);
   }
 
-  async #retry(id: string, body: object = {}, followed = 0): Promise<void> {
+  async #retry(id: string, body: RetryBody = {}, followed = 0): Promise<void> {
     const { jobs, provider, reports } = this.options;
     const { name, state } = jobs.get(id)!;
     reports.note(name, `operator: retries ${name} ${JSON.stringify(body)}`);
@@ -111,8 +173,12 @@ export class Operator {
       const other = advice.kind === "job" ? advice.id : state.spec.submittedBy!;
       return await this.#retry(other, {}, followed + 1);
     }
-    if (advice.isTold) provider.allowNewKeys(name);
-    await this.#retry(id, advice.body, followed + 1);
+    const { fromStep, resumeFlow } = advice.body;
+    if (resumeFlow) this.compensated.add(name);
+    else if (advice.isTold) provider.writeOff(name, fromStep);
+    // They ask for one rerun of each failure, however often they send that.
+    const once = fromStep && { rerunId: `${state.finishedAtMs}` };
+    await this.#retry(id, { ...advice.body, ...once }, followed + 1);
   }
 
   #send<Body>(path: string, body?: object) {

@@ -20,7 +20,7 @@ const WAYS = [
 ] as const;
 const TROUBLES = ["declines", "times out before", "times out after", "times out after"] as const;
 /** By then the provider has recovered from every trouble, ms. */
-export const MENDED_MS = BEGIN_MS + 6_000;
+const MENDED_MS = BEGIN_MS + 6_000;
 
 export type Way = typeof WAYS[number];
 
@@ -34,11 +34,14 @@ export interface Charge {
   /** Until then, it refuses to take the effect back. */
   readonly noRefundMs: number;
   readonly takesMs: number;
+  /** It is part of a fan-out, or of a child that may complete without it. A rerun of those gives it a new key, even if it has failed. */
+  readonly isBundled: boolean;
 }
 
 /** The payload of a job: one charge under the job's own key, or a workflow. */
 export type Work =
-  & { readonly name: string; readonly isRemote: boolean; readonly attempts: number }
+  & { readonly name: string; readonly isRemote: boolean }
+  & { readonly retry: { readonly attempts: number; readonly exhausted?: "hold" } }
   & ({ readonly charge: Charge } | { readonly parts: readonly Part[] });
 
 export type Action =
@@ -52,7 +55,12 @@ export type Part =
   /** The workflow goes on without it, whatever its error. */
   | { readonly kind: "optional"; readonly action: Action }
   /** After a decline, the workflow sleeps, and asks for the same effect in another way. */
-  | { readonly kind: "fallback"; readonly first: Action; ms: number; readonly second: Action }
+  | {
+    readonly kind: "fallback";
+    readonly first: Action;
+    readonly ms: number;
+    readonly second: Action;
+  }
   | FanOut;
 
 export interface FanOut {
@@ -84,11 +92,14 @@ export interface RepairPlan extends WorldPlan {
   readonly ways: readonly Way[];
   /** The operator's longest pause, ms. */
   readonly pauseMs: number;
+  /** Jobs may be held instead of failed, and the operator completes those whose effect the provider has. */
+  readonly settles: boolean;
 }
 
 export function repairPlanOf(seed: number): RepairPlan {
   const random = new Random(seed).fork("repairs");
-  const orders = times(random.int(2, 3), (at) => drawOrder(`order-${at}`, random));
+  const settles = seed % 2 === 0;
+  const orders = times(random.int(2, 3), (at) => drawOrder(`order-${at}`, random, settles));
   const busyMs = orders.flatMap(({ atMs }) => [atMs, atMs + random.int(0, 4_000)]);
   return {
     nodes: random.pick([1, 1, 1, 2, 2, 3]),
@@ -97,6 +108,7 @@ export function repairPlanOf(seed: number): RepairPlan {
     orders,
     ways: times(random.pick([1, 1, 3]), () => random.pick(WAYS)),
     pauseMs: random.pick([500, 2_000]),
+    settles,
   };
 }
 
@@ -125,11 +137,16 @@ export function effectsOf(what: Work | Flow | Part): string[] {
   }
 }
 
-function drawOrder(id: string, random: Random): Order {
-  const draw = new Draw(random, random.pick([0, 0.4, 1]));
+function drawOrder(id: string, random: Random, settles: boolean): Order {
+  const holds = settles ? random.pick([0, 0.5]) : 0;
+  const draw = new Draw(random, { undos: random.pick([0, 0.4, 1]), holds });
   const isFlow = random.chance(0.25);
   const kind = random.pick(["ordinary", "compensated", "upfront"] as const);
-  const place = { depth: isFlow ? 1 : 0, isUndone: kind === "compensated" && isFlow };
+  const place = {
+    depth: isFlow ? 1 : 0,
+    isUndone: kind === "compensated" && isFlow,
+    isBundled: false,
+  };
   const what = isFlow
     ? { kind, jobs: times(random.int(2, 3), (at) => draw.work(`${id}.${at}`, place)) }
     : draw.work(id, place);
@@ -143,19 +160,22 @@ function drawOrder(id: string, random: Random): Order {
   };
 }
 
-interface Place {
+interface Place extends Pick<Charge, "isBundled"> {
   readonly depth: number;
   /** It may be undone as a whole, from its result. So it leaves no effect in doubt when it completes. */
   readonly isUndone: boolean;
 }
 
 class Draw {
-  constructor(private readonly random: Random, private readonly undoShare: number) {}
+  constructor(
+    private readonly random: Random,
+    private readonly shares: { readonly undos: number; readonly holds: number },
+  ) {}
 
   work(name: string, place: Place): Work {
     const { random } = this;
     if (place.depth >= 2 || place.depth === 1 && random.chance(0.7)) {
-      return this.#job(name, { charge: this.#charge(name) });
+      return this.#job(name, { charge: this.#charge(name, place) });
     }
     const count = random.int(place.depth === 0 ? 2 : 1, place.depth === 0 ? 3 : 2);
     const inner = { ...place, depth: place.depth + 1 };
@@ -164,7 +184,9 @@ class Draw {
 
   #job(name: string, what: { charge: Charge } | { parts: Part[] }): Work {
     const { random } = this;
-    return { name, isRemote: random.chance(0.25), attempts: random.pick([1, 1, 2]), ...what };
+    const holds = random.chance(this.shares.holds) && { exhausted: "hold" as const };
+    const retry = { attempts: random.pick([1, 1, 2]), ...holds };
+    return { name, isRemote: random.chance(0.25), retry, ...what };
   }
 
   #part(name: string, place: Place): Part {
@@ -175,17 +197,26 @@ class Draw {
     if (kind === "parallel") {
       return { kind, actions: times(2, (at) => this.#action(`${name}.${at}`, place)) };
     }
-    if (kind === "optional" && !place.isUndone) return { kind, action: this.#action(name, place) };
+    if (kind === "optional" && !place.isUndone) {
+      const isBundled = place.isBundled || place.depth > 1;
+      return { kind, action: this.#action(name, { ...place, isBundled }) };
+    }
     if (kind === "fallback") {
-      const first = this.#charging(`${name}.first`, { ...this.#charge(name), trouble: "declines" });
-      const second = this.#charging(`${name}.second`, this.#charge(name));
+      const first = this.#charging(`${name}.first`, {
+        ...this.#charge(name, place),
+        trouble: "declines",
+      });
+      const second = this.#charging(`${name}.second`, this.#charge(name, place));
       return { kind, first, ms: random.pick([0, 3_000]), second };
     }
     if (kind !== "fan-out") return this.#action(name, place);
     return {
       kind,
       name,
-      items: times(random.int(2, 3), (at) => this.work(`${name}.${at}`, place)),
+      items: times(
+        random.int(2, 3),
+        (at) => this.work(`${name}.${at}`, { ...place, isBundled: true }),
+      ),
       maxFailures: random.chance(0.3) ? 1 : undefined,
       next: random.chance(0.25) ? this.#action(`${name}.next`, place) : undefined,
     };
@@ -193,24 +224,25 @@ class Draw {
 
   #action(name: string, place: Place): Action {
     const { random } = this;
-    const hasUndo = random.chance(this.undoShare);
-    if (random.chance(0.4)) return { kind: "step", charge: this.#charge(name), hasUndo };
+    const hasUndo = random.chance(this.shares.undos);
+    if (random.chance(0.4)) return { kind: "step", charge: this.#charge(name, place), hasUndo };
     const child = this.work(name, { ...place, isUndone: place.isUndone || hasUndo });
     return { kind: "call", child, hasUndo };
   }
 
   #charging(name: string, charge: Charge): Action {
-    const hasUndo = this.random.chance(this.undoShare);
+    const hasUndo = this.random.chance(this.shares.undos);
     return this.random.chance(0.25)
       ? { kind: "step", charge, hasUndo }
       : { kind: "call", child: this.#job(name, { charge }), hasUndo };
   }
 
-  #charge(effect: string): Charge {
+  #charge(effect: string, { isBundled }: Place): Charge {
     const { random } = this;
     const drawMended = () => random.int(BEGIN_MS + 1_000, MENDED_MS);
     return {
       effect,
+      isBundled,
       trouble: random.chance(0.35) ? random.pick(TROUBLES) : "none",
       mendedMs: drawMended(),
       noRefundMs: random.chance(0.1) ? drawMended() : 0,

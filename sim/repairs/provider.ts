@@ -30,17 +30,20 @@ type KeyState = "declined" | "unknown" | "done" | "undone";
 export class Provider {
   /** The keys of each effect, in the order of their first requests. */
   readonly #effects = new Map<string, Map<string, KeyState>>();
-  /** How many more keys an effect may get (sim.RE1). */
-  readonly #newKeys = new Map<string, number>();
-  readonly #fences = new Map<string, number>();
+  /** The keys that a person has given up, after being told that their effects get new ones. */
+  readonly #writtenOff = new Set<string>();
+  /** The keys that may be written off in a rerun: their work has completed, or is bundled. */
+  readonly #renewable = new Set<string>();
+  /** The latest request of each job. */
+  readonly #latest = new Map<string, { readonly fence: number; readonly key: string }>();
 
   constructor(private readonly nowMs: () => number, private readonly reports: Reports) {}
 
   charge(charge: Charge, key: string, sender: Sender): Receipt | "Declined" | "TimedOut" {
     const { effect, noRefundMs } = charge;
     // An attempt that Orrery has given up may still run, and nothing can prevent that but its fence.
-    if (sender.fence < (this.#fences.get(sender.jobId) ?? 0)) return "TimedOut";
-    this.#fences.set(sender.jobId, sender.fence);
+    if (sender.fence < (this.#latest.get(sender.jobId)?.fence ?? 0)) return "TimedOut";
+    this.#latest.set(sender.jobId, { fence: sender.fence, key });
     const trouble = this.nowMs() < charge.mendedMs ? charge.trouble : "none";
     const keys = this.#keysOf(effect);
     const before = keys.get(key);
@@ -57,7 +60,17 @@ export class Provider {
     this.reports.note(effect, `${this.#titleOf(effect, key)} ${news}${answer}`);
     if (isOpen(state) && !isOpen(before)) this.#checkOtherKeys(effect, key);
     if (state === "declined") return "Declined";
-    return trouble.startsWith("times out") ? "TimedOut" : { effect, key, noRefundMs };
+    const isAnswered = !trouble.startsWith("times out");
+    if (isAnswered || charge.isBundled) this.#renewable.add(key);
+    return isAnswered ? { effect, key, noRefundMs } : "TimedOut";
+  }
+
+  /** What a person finds who looks up this job's effect. Undefined: it doesn't hold. */
+  lookUp({ effect, noRefundMs }: Charge, jobId: string): Receipt | undefined {
+    const key = this.#latest.get(jobId)?.key;
+    if (key === undefined || this.#keysOf(effect).get(key) !== "done") return undefined;
+    this.#renewable.add(key);
+    return { effect, key, noRefundMs };
   }
 
   /** False: it refuses. */
@@ -68,11 +81,14 @@ export class Provider {
     return !isRefused;
   }
 
-  /** A person was told that the effects of this job get new keys, and asks for that. */
-  allowNewKeys(job: string): void {
-    for (const effect of this.#effects.keys()) {
-      if (`${effect}.`.startsWith(`${job.replace(/\.(first|second)$/, "")}.`)) {
-        this.#newKeys.set(effect, (this.#newKeys.get(effect) ?? 0) + 1);
+  /** A person was told that the effects of this job get new keys, and asks for that. Names are in the order of their work. */
+  writeOff(job: string, fromStep: string | undefined): void {
+    const first = fromStep?.replace(/(\.first|\.second| again)$/, "") ?? job;
+    for (const [effect, keys] of this.#effects) {
+      if (!`${effect}.`.startsWith(`${job}.`) || effect < first) continue;
+      for (const [key, state] of keys) {
+        const isRenewed = fromStep === undefined || this.#renewable.has(key);
+        if (isRenewed && isOpen(state)) this.#writtenOff.add(key);
       }
     }
   }
@@ -86,9 +102,9 @@ export class Provider {
   }
 
   #checkOtherKeys(effect: string, key: string): void {
-    const others = [...this.#keysOf(effect)].filter(([one, state]) => one !== key && isOpen(state));
-    if (others.length <= (this.#newKeys.get(effect) ?? 0)) return;
-    const [other, state] = others.at(-1)!;
+    const [other, state] = [...this.#keysOf(effect)]
+      .find(([one, state]) => one !== key && isOpen(state) && !this.#writtenOff.has(one)) ?? [];
+    if (other === undefined) return;
     const why = state === "done" ? "is repeated: it holds" : "has lost its key: it is in doubt";
     this.reports.fail(effect, `${effect} ${why} under key ${this.#numberOf(effect, other)}`); // (sim.RE1, sim.RE2)
   }

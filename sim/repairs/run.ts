@@ -14,6 +14,7 @@ import { HEAL_MS } from "../streams/plan.ts";
 import { runWorld, WholeWorld } from "../streams/whole_world.ts";
 import type { Verdict } from "../verdict.ts";
 import type { Random } from "../world/random.ts";
+import { Completions } from "./completions.ts";
 import { COMPENSATE, defineHandlers, jobOf } from "./handlers.ts";
 import { Jobs } from "./jobs.ts";
 import { Operator } from "./operator.ts";
@@ -28,12 +29,14 @@ import {
 } from "./plan.ts";
 import { Provider, type Reports } from "./provider.ts";
 
-/** The name of the checker of sim.RE1 to sim.RE5. */
+/** The name of the checker of sim.RE1 to sim.RE7. */
 export const REPAIR_CHECKER = "repairs";
 
 /** Longer than an outbox entry waits to be told again, ms. */
 const END_MS = HEAL_MS + 70_000;
 const REQUEST_MS = 2_000;
+/** Long enough for the other nodes to take over, ms. */
+const CRASH_MS = 8_000;
 
 /** Runs one seed; its verdict has up to `lines` of the last events. */
 export function runRepairs(seed: number, lines: number, mutation?: Mutation): Promise<Verdict> {
@@ -49,9 +52,15 @@ class World extends WholeWorld {
     fail: (name, message) => this.fail(REPAIR_CHECKER, orderOf(name), message),
     note: (name, text) => this.note(orderOf(name), text),
   };
-  readonly observer = new Jobs(this.memory, this.#reports);
+  readonly #completions = new Completions(this.#reports);
+  readonly observer = new Jobs(
+    this.memory,
+    this.#reports,
+    (job, before) => this.#completions.changed(job, before),
+  );
   readonly #provider = new Provider(() => this.time.nowMs, this.#reports);
   readonly #operator: Operator;
+  #hasCrashed = false;
 
   constructor(
     protected override readonly plan: RepairPlan,
@@ -65,8 +74,19 @@ class World extends WholeWorld {
       balancer: this.balancer,
       jobs: this.observer,
       provider: this.#provider,
+      completions: this.#completions,
       reports: this.#reports,
+      clock: this.time,
+      crash: () => this.#crash(),
     });
+  }
+
+  /** Once in a run, because a new node is what costs most. */
+  #crash(): void {
+    const { time, random } = this;
+    if (this.#hasCrashed || time.nowMs > HEAL_MS - CRASH_MS) return;
+    this.#hasCrashed = true;
+    this.strike({ kind: "crash", atMs: time.nowMs, forMs: CRASH_MS, victim: random.int(0, 5) });
   }
 
   protected handlersOn(where: "local" | "remote", clock: Clock) {
@@ -100,8 +120,7 @@ class World extends WholeWorld {
     if (openJob() !== undefined) return openJob();
     await submitted;
     if (this.plan.loss > 0) await delay(LATE_MS_MAX, { clock: this.time });
-    const inbox = await this.#operator.inbox();
-    return openJob() ?? (inbox?.length === 0 ? undefined : "the inbox");
+    return openJob() ?? (await this.#operator.clearInbox() ? "the inbox" : undefined);
   }
 
   #isDone({ id, what }: Order): boolean {
@@ -113,7 +132,9 @@ class World extends WholeWorld {
   }
 
   #judge({ id, atMs, what, delayMs }: Order): void {
-    for (const effect of effectsOf(what)) this.#provider.expectDone(effect);
+    const isCompensated = [...this.#operator.compensated].some((name) => orderOf(name) === id);
+    const needed = "jobs" in what && isCompensated ? what.jobs.slice(1) : [what];
+    for (const effect of needed.flatMap(effectsOf)) this.#provider.expectDone(effect);
     const job = this.observer.get(id)?.state;
     if (job?.attempts.some(({ startedAtMs }) => startedAtMs < job.createdAtMs + delayMs)) {
       this.#reports.fail(id, `it has started before ${atMs + delayMs}`); // (sim.RE5)

@@ -121,7 +121,7 @@ export abstract class WholeWorld {
     const { time, plan } = this;
     for (let at = 0; at < plan.nodes; at++) this.#startNode(at);
     for (let at = 0; at < WORKERS; at++) this.#startWorker(at);
-    for (const fault of plan.faults) time.after(fault.atMs, () => this.#strike(fault));
+    for (const fault of plan.faults) time.after(fault.atMs, () => this.strike(fault));
     time.after(HEAL_MS, () => {
       this.isHealed = true;
       this.#storeFaults.profile = "fair";
@@ -172,7 +172,7 @@ export abstract class WholeWorld {
     });
   }
 
-  #strike({ kind, forMs, victim }: PlannedFault): void {
+  protected strike({ kind, forMs, victim }: PlannedFault): void {
     const { time } = this;
     const [nodeAt, workerAt] = [victim % this.plan.nodes, victim % WORKERS];
     const [node, worker] = [this.#nodes[nodeAt]!, this.#workers[workerAt]!];
