@@ -170,8 +170,9 @@ const CASES: Readonly<Record<string, readonly Prepare[]>> = {
   "retry from the start": [failing("charge"), (shop) => shop.order(null)],
   "duplicate": [async (shop) => {
     await shop.order("charge");
-    const { client } = shop.node;
-    const { name, payload, ...options } = copyOf(await client.job("ID").get());
+    const { client, send } = shop.node;
+    const job = await (await send("http://localhost/job/ID")).json();
+    const { name, payload, ...options } = copyOf(job);
     return { act: () => client.submit(name!, payload, options as object) };
   }],
 };
