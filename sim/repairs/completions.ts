@@ -10,19 +10,20 @@ import type { SeenJob } from "./jobs.ts";
 import type { Receipt, Reports } from "./provider.ts";
 
 export class Completions {
+  /** By job and result: a parent may return the result of its child. */
   readonly #requests = new Map<string, "sent" | "stored" | "refused">();
 
   constructor(private readonly reports: Reports) {}
 
   /** The result for a request that is about to be sent. */
-  resultOf(receipt: Receipt): object[] {
+  resultOf({ id }: SeenJob, receipt: Receipt): object[] {
     const result = [{ ...receipt, request: this.#requests.size + 1 }];
-    this.#requests.set(JSON.stringify(result), "sent");
+    this.#requests.set(id + JSON.stringify(result), "sent");
     return result;
   }
 
-  answered({ name }: SeenJob, result: object[], status: number): void {
-    const text = JSON.stringify(result);
+  answered({ id, name }: SeenJob, result: object[], status: number): void {
+    const text = id + JSON.stringify(result);
     if (status !== 200 && status !== 409) return;
     if ((status === 200) !== (this.#requests.get(text) === "stored")) {
       this.reports.fail(name, `the answer to a completion of ${name}, ${status}, is untrue`); // (sim.RE6)
@@ -30,16 +31,16 @@ export class Completions {
     if (status === 409) this.#requests.set(text, "refused");
   }
 
-  changed({ name, state: job }: SeenJob, before: JobState | undefined): void {
+  changed({ id, name, state: job }: SeenJob, before: JobState | undefined): void {
     if (before === undefined || job.state === before.state && job.result === before.result) return;
     const fail = (what: string) => this.reports.fail(name, `a completion of ${name} ${what}`);
-    if (this.#requests.has(before.result)) return fail(`is lost: the job is ${job.state}`); // (sim.RE7)
-    const request = this.#requests.get(job.result);
+    if (this.#requests.has(id + before.result)) return fail(`is lost: the job is ${job.state}`); // (sim.RE7)
+    const request = this.#requests.get(id + job.result);
     if (request === undefined) return;
     if (request === "refused") fail("was refused, but is stored"); // (sim.RE6)
     if (["running", "cancelled", "completed"].includes(before.state)) {
       fail(`is stored, although the job was ${before.state}`); // (sim.RE7)
     }
-    this.#requests.set(job.result, "stored");
+    this.#requests.set(id + job.result, "stored");
   }
 }

@@ -93,7 +93,7 @@ export class Operator {
     const receipt = provider.lookUp(work.charge!, id);
     if (receipt === undefined || random.chance(0.3)) return;
     const complete = async () => {
-      const result = completions.resultOf(receipt);
+      const result = completions.resultOf(job, receipt);
       const answer = await this.#send(`${pathOf(id)}/complete`, { result });
       reports.note(name, `operator: completes ${name}: ${answer?.status ?? "no answer"}`);
       if (answer !== undefined) completions.answered(job, result, answer.status);
