@@ -12,6 +12,7 @@ import { LIMITER_MUTATIONS } from "./limiter_mutations.ts";
 import type { Mutation } from "./mutation.ts";
 import { ORDER_MUTATIONS } from "./order_mutations.ts";
 import { PLACE_MUTATIONS } from "./place_mutations.ts";
+import { REPAIR_MUTATIONS } from "./repair_mutations.ts";
 import { REPEAT_MUTATIONS } from "./repeat_mutations.ts";
 import { ROOM_MUTATIONS } from "./room_mutations.ts";
 import { SCHEDULE_MUTATIONS } from "./schedule_mutations.ts";
@@ -41,4 +42,5 @@ export const MUTATIONS: readonly Mutation[] = [
   ...PLACE_MUTATIONS,
   ...SIGNAL_MUTATIONS,
   ...REPEAT_MUTATIONS,
+  ...REPAIR_MUTATIONS,
 ];

@@ -49,6 +49,8 @@ export interface Mutation {
   readonly signals?: boolean;
   /** True: only the runs of repeated submissions can reveal it. Those take the same parts. */
   readonly repeats?: boolean;
+  /** True: only the runs of repairs can reveal it. Those take the same parts too. */
+  readonly repairs?: boolean;
   /** True: only the runs of places can reveal it. Those take no other part than `behaviour`. */
   readonly places?: boolean;
   /** Breaks the requests that a gateway gets, or its responses. */

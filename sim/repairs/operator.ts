@@ -112,7 +112,8 @@ export class Operator {
   }
 
   async #repairBy(way: Way, failed: readonly SeenJob[]): Promise<void> {
-    const parentOf = ({ state }: SeenJob) => state.spec.submittedBy;
+    const parentOf = ({ state }: SeenJob): string | undefined => state.spec.submittedBy;
+    const parents = new Set(failed.filter(({ state }) => !state.handled).map(parentOf));
     const retryEach = (some: readonly SeenJob[]) =>
       Promise.all(some.map(({ id }) => this.#retry(id)));
     switch (way) {
@@ -121,10 +122,7 @@ export class Operator {
       case "top jobs":
         return void await retryEach(failed.filter((job) => parentOf(job) === undefined));
       case "deepest jobs":
-        for (const { id } of failed.toSorted((one, other) => other.name.length - one.name.length)) {
-          if (this.options.jobs.get(id)!.state.state === "failed") await this.#retry(id);
-        }
-        return;
+        return void await retryEach(failed.filter(({ id }) => !parents.has(id)));
       case "all failed":
         return await this.#retryAll("all failed jobs", { state: "failed" });
       case "ids":

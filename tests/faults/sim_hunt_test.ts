@@ -4,6 +4,7 @@ import { MUTATIONS } from "../../sim/mutations/all.ts";
 import { hunt } from "../../sim/mutations/hunt.ts";
 import seeds from "../../sim/mutations/seeds.json" with { type: "json" };
 import { PLACE_CHECKERS } from "../../sim/places/checker.ts";
+import { REPAIR_CHECKER } from "../../sim/repairs/run.ts";
 import { REPEAT_CHECKER } from "../../sim/repeats/run.ts";
 import { SIGNAL_CHECKER } from "../../sim/signals/run.ts";
 import { STREAM_CHECKER } from "../../sim/streams/run.ts";
@@ -22,6 +23,7 @@ for (const mutation of MUTATIONS) {
       STREAM_CHECKER,
       SIGNAL_CHECKER,
       REPEAT_CHECKER,
+      REPAIR_CHECKER,
       ...PLACE_CHECKERS,
     ];
     assert.ok(checkers.includes(caught.failure.checker), caught.failure.checker);
