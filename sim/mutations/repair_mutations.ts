@@ -46,7 +46,9 @@ function withLoadedJobs(change: (job: JobState) => JobState): NonNullable<Mutati
         if (stored?.kind !== JOB_KIND) return stored;
         const job = decodeJob(stored);
         const changed = change(job);
-        return changed === job ? stored : { ...stored, ...encodeJob(changed), body: encodeSpec(changed) };
+        return changed === job
+          ? stored
+          : { ...stored, ...encodeJob(changed), body: encodeSpec(changed) };
       }),
   });
 }

@@ -12,6 +12,8 @@ import type { Provider, Receipt } from "./provider.ts";
 /** Only the nodes have these. The first takes back its payload, the second the result of the first job of its flow. */
 export const UNDO = "undo";
 export const COMPENSATE = "compensate";
+/** The `onFailure` of the nodes' handler. */
+export const REPORT = "report";
 
 const BACKOFF_MS = 100;
 
@@ -26,10 +28,15 @@ export function jobOf({ isRemote, retry }: Work): { name: string; options: objec
 /** `clock` is that of the process, so that the handlers pause and die with it. */
 export function defineHandlers(
   name: "local" | "remote",
-  { clock, provider }: { readonly clock: Clock; readonly provider: Provider },
+  { clock, provider, reports }: {
+    readonly clock: Clock;
+    readonly provider: Provider;
+    readonly reports: boolean;
+  },
 ): JobDefinition<never>[] {
   const work = defineJob({
     name,
+    ...reports && name === "local" && { onFailure: REPORT },
     run: (ctx, work: Work) => new Attempt(ctx, clock, provider).run(work),
   });
   if (name === "remote") return [work];
@@ -39,6 +46,7 @@ export function defineHandlers(
   const retry = { attempts: 1 };
   return [
     work,
+    defineJob({ name: REPORT, run: () => {} }),
     defineJob({ name: UNDO, retry, run: (_ctx, receipts: Receipt[]) => refund(receipts) }),
     defineJob({
       name: COMPENSATE,

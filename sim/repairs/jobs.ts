@@ -8,7 +8,7 @@ import { NEVER_MS } from "../../actors/job/waits/state.ts";
 import type { Store } from "../../runtime/store/port.ts";
 import { wrapStore } from "../../runtime/store/wrapped_driver.ts";
 import { idsOf } from "../repeats/checker.ts";
-import { COMPENSATE, UNDO } from "./handlers.ts";
+import { COMPENSATE, REPORT, UNDO } from "./handlers.ts";
 import type { Receipt, Reports } from "./provider.ts";
 
 export interface SeenJob {
@@ -16,6 +16,8 @@ export interface SeenJob {
   /** That of its work, which begins with that of its order. The ids of children are random. */
   readonly name: string;
   readonly state: JobState;
+  /** How often it has failed for good. */
+  readonly failures: number;
 }
 
 export class Jobs {
@@ -60,7 +62,8 @@ export class Jobs {
   #read(id: string, state: JobState): void {
     const before = this.#jobs.get(id);
     const name = before?.name ?? nameOf(id, state);
-    const job = { id, name, state };
+    const hasFailed = state.state === "failed" && before?.state.state !== "failed";
+    const job = { id, name, state, failures: (before?.failures ?? 0) + Number(hasFailed) };
     this.#jobs.set(id, job);
     if (before?.state.state !== state.state) this.#note(job, before === undefined);
     this.changed(job, before?.state);
@@ -81,6 +84,7 @@ export function isHeld({ state, runAtMs }: JobState): boolean {
 
 function nameOf(id: string, { spec }: JobState): string {
   const payload = JSON.parse(spec.payload);
+  if (spec.name === REPORT) return `${payload.payload.name}.report`;
   if (spec.name === UNDO) return `${(payload as Receipt[])[0]?.effect ?? "nothing"}.undo`;
   return spec.name === COMPENSATE ? id.replace("/", ".") : payload.name;
 }

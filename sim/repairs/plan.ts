@@ -92,7 +92,7 @@ export interface RepairPlan extends WorldPlan {
   readonly ways: readonly Way[];
   /** The operator's longest pause, ms. */
   readonly pauseMs: number;
-  /** Jobs may be held instead of failed, and the operator completes those whose effect the provider has. */
+  /** Jobs have an `onFailure` and may be held instead of failed, and the operator completes those whose effect the provider has. */
   readonly settles: boolean;
 }
 

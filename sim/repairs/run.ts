@@ -1,9 +1,10 @@
 /**
  * Repair run: workflows, fan-outs and flows fail at a provider, and an operator retries them, while nodes, workers,
- * requests and the store fail. provider.ts has the rules of effects.
+ * requests and the store fail. provider.ts has the rules of effects, and completions.ts those of completions by hand.
  *
  * Invariants: sim.RE4. Once the provider has recovered and the faults have ended, retries finish every order, and leave
- * the inbox empty. sim.RE5. No retry starts an order before its time.
+ * the inbox empty. sim.RE5. No retry starts an order before its time. sim.RE8. Each failure for good creates one job
+ * of `onFailure`.
  * @module
  */
 import { delay } from "../../runtime/async.ts";
@@ -15,7 +16,7 @@ import { runWorld, WholeWorld } from "../streams/whole_world.ts";
 import type { Verdict } from "../verdict.ts";
 import type { Random } from "../world/random.ts";
 import { Completions } from "./completions.ts";
-import { COMPENSATE, defineHandlers, jobOf } from "./handlers.ts";
+import { COMPENSATE, defineHandlers, jobOf, REPORT } from "./handlers.ts";
 import { Jobs } from "./jobs.ts";
 import { Operator } from "./operator.ts";
 import {
@@ -29,7 +30,7 @@ import {
 } from "./plan.ts";
 import { Provider, type Reports } from "./provider.ts";
 
-/** The name of the checker of sim.RE1 to sim.RE7. */
+/** The name of the checker of sim.RE1 to sim.RE8. */
 export const REPAIR_CHECKER = "repairs";
 
 /** Longer than an outbox entry waits to be told again, ms. */
@@ -90,7 +91,7 @@ class World extends WholeWorld {
   }
 
   protected handlersOn(where: "local" | "remote", clock: Clock) {
-    return defineHandlers(where, { clock, provider: this.#provider });
+    return defineHandlers(where, { clock, provider: this.#provider, reports: this.plan.settles });
   }
 
   async live(): Promise<void> {
@@ -110,6 +111,7 @@ class World extends WholeWorld {
       await this.#operator.repair();
     }
     for (const order of plan.orders) this.#judge(order);
+    if (plan.settles) this.#judgeReports();
   }
 
   /** The name of something that is left to do. */
@@ -138,6 +140,18 @@ class World extends WholeWorld {
     const job = this.observer.get(id)?.state;
     if (job?.attempts.some(({ startedAtMs }) => startedAtMs < job.createdAtMs + delayMs)) {
       this.#reports.fail(id, `it has started before ${atMs + delayMs}`); // (sim.RE5)
+    }
+  }
+
+  /** (sim.RE8) */
+  #judgeReports(): void {
+    const jobsOf = (name: string) =>
+      this.observer.all.filter(({ state }) => state.spec.name === name);
+    const reported = jobsOf(REPORT).map(({ state }) => JSON.parse(state.spec.payload).id);
+    for (const { id, name, failures } of jobsOf("local")) {
+      const count = reported.filter((one) => one === id).length;
+      if (count === failures) continue;
+      this.#reports.fail(name, `${name} has ${count} jobs of onFailure for ${failures} failures`);
     }
   }
 
