@@ -1,5 +1,5 @@
 /**
- * Advice: what a person makes of the text of a refusal. They take the first way that it names.
+ * Advice: what a person makes of the text of a refusal or a warning. They take the first way that it names.
  * @module
  */
 

@@ -1,14 +1,15 @@
 /**
  * Operator: a person who retries what has failed through the API, in the ways of the plan, and follows the advice of each
- * refusal. They ask for no new key unless a refusal advises that.
+ * refusal and warning. They ask for no new key unless they are advised to.
  * @module
  */
+import type { JobState } from "../../actors/job/state.ts";
 import { fanOutOfItem } from "../../actors/job/submitting/child_ids.ts";
 import { delay } from "../../runtime/async.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { Balancer } from "../streams/balancer.ts";
 import type { Random } from "../world/random.ts";
-import { adviceOf, type RetryBody } from "./advice.ts";
+import { type Advice, adviceOf, type RetryBody } from "./advice.ts";
 import type { Completions } from "./completions.ts";
 import { isHeld, type Jobs, type SeenJob } from "./jobs.ts";
 import type { RepairPlan, Way, Work } from "./plan.ts";
@@ -18,8 +19,12 @@ const REQUEST_MS = 2_000;
 /** How many refusals in a row they follow. */
 const ADVICE_MAX = 4;
 
-interface BulkAnswer {
-  readonly done: number;
+interface RetryAnswer {
+  readonly detail?: string;
+  readonly warnings?: readonly string[];
+}
+
+interface BulkAnswer extends RetryAnswer {
   readonly refusals?: readonly { readonly example?: { readonly id: string } }[];
 }
 
@@ -40,19 +45,25 @@ export class Operator {
   /** The jobs whose flows they have resumed, although they were told that a compensation has run. */
   readonly compensated = new Set<string>();
 
+  /** What the warning of a job's last retry has advised, for when it fails again. */
+  readonly #warned = new Map<string, Advice>();
+  /** A bulk retry has warned of some job. */
+  #looksCloser = false;
+
   constructor(private readonly options: OperatorOptions) {}
 
   /** Retries what has failed, once. */
   async repair(): Promise<void> {
     const { plan, random, jobs } = this.options;
     if (plan.settles) await Promise.all(jobs.all.map((job) => this.#settle(job)));
-    const way = random.pick(plan.ways);
+    const way = this.#looksCloser ? "each job" : random.pick(plan.ways);
+    this.#looksCloser = false;
     for (const { id, state } of jobs.all) {
       // No list of failures has the jobs that they have cancelled, and only the inbox has held ones.
       const isCancelled = state.state === "cancelled" && state.spec.submittedBy === undefined;
       if (isCancelled || isHeld(state) && way !== "inbox") await this.#retry(id);
     }
-    const failed = jobs.all.filter(({ state }) => state.state === "failed" || isHeld(state));
+    const failed = jobs.all.filter(({ state }) => needsPerson(state));
     if (failed.length > 0) await this.#repairBy(way, failed);
   }
 
@@ -147,6 +158,7 @@ export class Operator {
     this.options.reports.note("all", `operator: retries ${title}`);
     const answer = await this.#send<BulkAnswer>("/jobs/retry", filter);
     if (answer?.status !== 200) return;
+    this.#looksCloser ||= answer.body.warnings?.some((text) => adviceOf(text)) ?? false;
     for (const { example } of answer.body.refusals ?? []) {
       if (example !== undefined) await this.#retry(example.id);
     }
@@ -158,30 +170,50 @@ export class Operator {
     this.options.reports.note(id, `operator: retries the flow: ${outcome}`);
   }
 
-  async #retry(id: string, body: RetryBody = {}, followed = 0): Promise<void> {
-    const { jobs, provider, reports } = this.options;
-    const { name, state } = jobs.get(id)!;
+  async #retry(id: string, followed = 0): Promise<void> {
+    const advice = this.#warned.get(id);
+    const { state } = this.options.jobs.get(id)!;
+    if (advice === undefined || !needsPerson(state)) return await this.#ask(id, {}, followed);
+    this.#warned.delete(id);
+    await this.#follow(id, advice, followed);
+  }
+
+  async #ask(id: string, body: RetryBody, followed: number): Promise<void> {
+    const { jobs, reports } = this.options;
+    const { name } = jobs.get(id)!;
     reports.note(name, `operator: retries ${name} ${JSON.stringify(body)}`);
-    const answer = await this.#send<{ detail: string }>(`${pathOf(id)}/retry`, body);
-    if (answer?.status !== 409) return;
-    reports.note(name, `operator: ${name} refuses: ${jobs.named(answer.body.detail)}`);
-    const advice = followed < ADVICE_MAX ? adviceOf(answer.body.detail) : undefined;
-    if (advice === undefined) return;
-    if (advice.kind !== "options") {
-      const other = advice.kind === "job" ? advice.id : state.spec.submittedBy!;
-      return await this.#retry(other, {}, followed + 1);
+    const answer = await this.#send<RetryAnswer>(`${pathOf(id)}/retry`, body);
+    for (const warning of answer?.body.warnings ?? []) {
+      reports.note(name, `operator: ${name} warns: ${jobs.named(warning)}`);
+      const advice = adviceOf(warning);
+      if (advice?.kind === "options") this.#warned.set(id, advice);
     }
+    if (answer?.status !== 409) return;
+    reports.note(name, `operator: ${name} refuses: ${jobs.named(answer.body.detail!)}`);
+    const advice = adviceOf(answer.body.detail!);
+    if (advice !== undefined && followed < ADVICE_MAX) await this.#follow(id, advice, followed + 1);
+  }
+
+  async #follow(id: string, advice: Advice, followed: number): Promise<void> {
+    const { jobs, provider } = this.options;
+    const { name, state } = jobs.get(id)!;
+    if (advice.kind === "job") return await this.#retry(advice.id, followed);
+    if (advice.kind === "parent") return await this.#retry(state.spec.submittedBy!, followed);
     const { fromStep, resumeFlow } = advice.body;
     if (resumeFlow) this.compensated.add(name);
     else if (advice.isTold) provider.writeOff(name, fromStep);
     // They ask for one rerun of each failure, however often they send that.
-    const once = fromStep && { rerunId: `${state.finishedAtMs}` };
-    await this.#retry(id, { ...advice.body, ...once }, followed + 1);
+    const once = fromStep && { rerunId: `${state.attempts.at(-1)?.finishedAtMs}` };
+    await this.#ask(id, { ...advice.body, ...once }, followed);
   }
 
   #send<Body>(path: string, body?: object) {
     return this.options.balancer.ask<Body>(path, body && JSON.stringify(body), REQUEST_MS);
   }
+}
+
+function needsPerson(job: JobState): boolean {
+  return job.state === "failed" || isHeld(job);
 }
 
 function pathOf(id: string): string {

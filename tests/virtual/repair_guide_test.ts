@@ -36,7 +36,7 @@ class Shop {
       undo: (_ctx, effect: string) => void this.undone.push(effect),
     },
     {},
-    { holdsJobs: true },
+    { holdsJobs: true, patienceMs: 200 },
   );
 
   /** Submits the job `ID`. */
@@ -150,7 +150,7 @@ const CASES: Readonly<Record<string, readonly Prepare[]>> = {
     await shop.order("ship");
     shop.taxStep = "sales tax";
     await shop.node.client.job("ID").retry();
-    await shop.node.pass("1s");
+    await shop.node.pass("10s");
     return { fromStep: ["tax"] };
   }],
   "rerun from a step": [
