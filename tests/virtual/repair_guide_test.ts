@@ -150,7 +150,7 @@ const CASES: Readonly<Record<string, readonly Prepare[]>> = {
     await shop.order("ship");
     shop.taxStep = "sales tax";
     await shop.node.client.job("ID").retry();
-    await shop.node.pass("10s");
+    await shop.node.pass("4s");
     return { fromStep: ["tax"] };
   }],
   "rerun from a step": [
