@@ -15,6 +15,8 @@ export type Advice =
   /** A plain retry of another job, or of the refused one's parent. */
   | { readonly kind: "job"; readonly id: string }
   | { readonly kind: "parent" }
+  /** The same request with `resumeFlow`. */
+  | { readonly kind: "resume" }
   /** A retry of the same job with these options. `isTold`: the text says that keys will be new. */
   | { readonly kind: "options"; readonly body: RetryBody; readonly isTold: boolean };
 
@@ -30,7 +32,7 @@ export function adviceOf(text: string): Advice | undefined {
       (fromStep) =>
         withOptions({ fromStep, ...text.includes("onlyFailed") && { onlyFailed: true } }),
     ],
-    [/resumeFlow/, () => withOptions({ resumeFlow: true })],
+    [/resumeFlow/, () => ({ kind: "resume" })],
     [/(?<!completed; use )fromStart/, () => withOptions({ fromStart: true })],
   ];
   const found = ways.flatMap(([pattern, make]) => {

@@ -46,7 +46,7 @@ export class Operator {
   readonly compensated = new Set<string>();
 
   /** What the warning of a job's last retry has advised, for when it fails again. */
-  readonly #warned = new Map<string, Advice>();
+  readonly #warned = new Map<string, Extract<Advice, { kind: "options" }>>();
   /** A bulk retry has warned of some job. */
   #looksCloser = false;
 
@@ -147,7 +147,7 @@ export class Operator {
         for (const { id, what } of this.options.plan.orders) {
           const own = failed.filter((job) => job.name.startsWith(id) && !parentOf(job));
           const isOrdinary = "jobs" in what && what.kind !== "upfront";
-          if (own.length > 0 && isOrdinary) await this.#retryFlow(id);
+          if (own.length > 0 && isOrdinary) await this.#retryFlow(id, own);
           else await retryEach(own);
         }
     }
@@ -164,10 +164,11 @@ export class Operator {
     }
   }
 
-  async #retryFlow(id: string): Promise<void> {
+  async #retryFlow(id: string, failed: readonly SeenJob[]): Promise<void> {
     const answer = await this.#send<{ detail?: string }>(`/flow/${id}/retry`, {});
     const outcome = answer?.body.detail ?? answer?.status ?? "no answer";
     this.options.reports.note(id, `operator: retries the flow: ${outcome}`);
+    if (answer?.status === 409) await Promise.all(failed.map((job) => this.#retry(job.id)));
   }
 
   async #retry(id: string, followed = 0): Promise<void> {
@@ -191,17 +192,23 @@ export class Operator {
     if (answer?.status !== 409) return;
     reports.note(name, `operator: ${name} refuses: ${jobs.named(answer.body.detail!)}`);
     const advice = adviceOf(answer.body.detail!);
-    if (advice !== undefined && followed < ADVICE_MAX) await this.#follow(id, advice, followed + 1);
+    if (advice === undefined || followed >= ADVICE_MAX) return;
+    if (advice.kind !== "resume") return await this.#follow(id, advice, followed + 1);
+    this.compensated.add(name);
+    await this.#ask(id, { ...body, resumeFlow: true }, followed + 1);
   }
 
-  async #follow(id: string, advice: Advice, followed: number): Promise<void> {
+  async #follow(
+    id: string,
+    advice: Exclude<Advice, { kind: "resume" }>,
+    followed: number,
+  ): Promise<void> {
     const { jobs, provider } = this.options;
     const { name, state } = jobs.get(id)!;
     if (advice.kind === "job") return await this.#retry(advice.id, followed);
     if (advice.kind === "parent") return await this.#retry(state.spec.submittedBy!, followed);
-    const { fromStep, resumeFlow } = advice.body;
-    if (resumeFlow) this.compensated.add(name);
-    else if (advice.isTold) provider.writeOff(name, fromStep);
+    const { fromStep } = advice.body;
+    if (advice.isTold) provider.writeOff(name, fromStep);
     // They ask for one rerun of each failure, however often they send that.
     const once = fromStep && { rerunId: `${state.attempts.at(-1)?.finishedAtMs}` };
     await this.#ask(id, { ...advice.body, ...once }, followed);
