@@ -15,6 +15,7 @@ export type Advice =
   /** A plain retry of another job, or of the refused one's parent. */
   | { readonly kind: "job"; readonly id: string }
   | { readonly kind: "parent" }
+  | { readonly kind: "dismiss" }
   /** The same request with `resumeFlow`. */
   | { readonly kind: "resume" }
   /** A retry of the same job with these options. `isTold`: the text says that keys will be new. */
@@ -32,6 +33,7 @@ export function adviceOf(text: string): Advice | undefined {
       (fromStep) =>
         withOptions({ fromStep, ...text.includes("onlyFailed") && { onlyFailed: true } }),
     ],
+    [/dismiss its failure/, () => ({ kind: "dismiss" })],
     [/resumeFlow/, () => ({ kind: "resume" })],
     [/(?<!completed; use )fromStart/, () => withOptions({ fromStart: true })],
   ];

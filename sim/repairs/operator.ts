@@ -168,7 +168,8 @@ export class Operator {
     const answer = await this.#send<{ detail?: string }>(`/flow/${id}/retry`, {});
     const outcome = answer?.body.detail ?? answer?.status ?? "no answer";
     this.options.reports.note(id, `operator: retries the flow: ${outcome}`);
-    if (answer?.status === 409) await Promise.all(failed.map((job) => this.#retry(job.id)));
+    // The answer says nothing of what its jobs need.
+    if (answer?.status === 409 || this.options.random.chance(0.3)) await Promise.all(failed.map((job) => this.#retry(job.id)));
   }
 
   async #retry(id: string, followed = 0): Promise<void> {
@@ -205,6 +206,7 @@ export class Operator {
   ): Promise<void> {
     const { jobs, provider } = this.options;
     const { name, state } = jobs.get(id)!;
+    if (advice.kind === "dismiss") return void await this.#send("/jobs/dismiss", { ids: [id] });
     if (advice.kind === "job") return await this.#retry(advice.id, followed);
     if (advice.kind === "parent") return await this.#retry(state.spec.submittedBy!, followed);
     const { fromStep } = advice.body;
