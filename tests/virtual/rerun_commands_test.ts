@@ -44,7 +44,7 @@ function shop() {
 const ALL = "retry-all --name order --from-step tax";
 
 Deno.test("the examples of docs/rerun.md work, and print what it shows", async () => {
-  const { order, send, pass, runs } = shop();
+  const { order, client, send, pass, runs } = shop();
   const page = new ManualExamples("rerun.md");
   const warning = /if the rerun fails.*"charge"$/m;
   const run = async (part: string) => {
@@ -66,6 +66,9 @@ Deno.test("the examples of docs/rerun.md work, and print what it shows", async (
   );
   assert.match((await run("--step-before"))[1]!, /^0 matched.*\n2 left alone: already/);
   assert.deepEqual(["charge", "tax"].map(runs), [3, 6]);
+  const payment = await client.submit("order", null, { id: "payment-7", delay: "1d" });
+  await run("orrery complete");
+  assert.deepEqual((await payment.get()).result, { receipt: "r-81" });
   page.block("--only-failed"); // fan_out_repair_test.ts runs it.
   page.assertAllUsed();
 });
