@@ -24,7 +24,7 @@ import {
 } from "./codec.ts";
 import { forget } from "./forget.ts";
 import type { FlowEffect, FlowMessage, FlowReply } from "./messages.ts";
-import { COMPENSATED, isCompensated, whyForgotten, whyNoResume } from "./resume.ts";
+import { COMPENSATED, isCompensated, whyForgotten, whyNoResume, whyNoRetry } from "./resume.ts";
 import { withScheduleDuties } from "./scheduled.ts";
 import { FLOW_STATES, type FlowState, hasEnded } from "./state.ts";
 import { type FlowStep, FlowTransition } from "./transition.ts";
@@ -146,7 +146,7 @@ function retried(flow: FlowState, turn: FlowTransition, by: string | undefined):
     const why = `only a failed or cancelled flow can be retried; this one is ${flow.state}`;
     return refused(flow, why);
   }
-  const why = whyForgotten(flow);
+  const why = whyForgotten(flow) ?? whyNoRetry(flow);
   if (why !== null) return refused(flow, why);
   turn.rerun(by);
   turn.advance();

@@ -89,7 +89,8 @@ Deno.test("any flow that is retried until it completes runs each job that did no
       const pick = walk(seed + 1);
       const before = new Map(world.completions);
       if (world.flow.state === "completed") return;
-      world.tell({ kind: "retry" });
+      const reply = world.tell({ kind: "retry" });
+      if (reply?.kind === "refused") return assert.match(reply.why, /compensation has started/);
       const endings = world.plan.nodes.map(() => "ok" as const);
       await runThrough(world, { endings, pick, troubles: TROUBLES_MAX });
       const { nodes, state } = world.flow;

@@ -48,15 +48,28 @@ export const COMPENSATED =
   "back. Submit a new flow instead, and dismiss this failure. Only if you have reversed the " +
   "compensation, or it does no harm, retry with resumeFlow: true (--resume-flow)";
 
+/** Why the whole flow can't be retried after a compensation; null: none has started. */
+export function whyNoRetry(flow: FlowState): string | null {
+  if (!flow.graph.nodes.some((_, node) => hasStartedCompensation(flow, node))) return null;
+  const why =
+    "a compensation has started, so the flow would go on with work that was taken back. " +
+    "Submit a new flow instead";
+  return flow.state === "cancelled" ? why : `${why}. Only if you have reversed the ` +
+    "compensation, or it does no harm, retry its failed jobs with resumeFlow: true (--resume-flow)";
+}
+
 /** Tells whether a compensation has started for the failure of this node, or of one that would run again with it. */
 export function isCompensated(flow: FlowState, node: number): boolean {
-  const { graph, nodes } = flow;
   return [node, ...aftermathOf(flow, [node]).reopened].some((one) =>
-    "fxs".includes(nodes[one]!) &&
-    graph.childrenOf(one).some(({ child, policy }) =>
-      policy === "compensate" && "orcfx".includes(nodes[child]!)
-    )
+    hasStartedCompensation(flow, one)
   );
+}
+
+function hasStartedCompensation({ graph, nodes }: FlowState, node: number): boolean {
+  return "fxs".includes(nodes[node]!) &&
+    graph.childrenOf(node).some(({ child, policy }) =>
+      policy === "compensate" && "orcfx".includes(nodes[child]!)
+    );
 }
 
 /** How a node depends on those above it. */

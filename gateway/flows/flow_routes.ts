@@ -5,7 +5,7 @@
  * @module
  */
 import { z } from "../../deps.ts";
-import { compensationWarnings, failedSinceWarnings } from "../../services/jobs/in_flow/warnings.ts";
+import { failedSinceWarnings } from "../../services/jobs/in_flow/warnings.ts";
 import { Problem } from "../http/problem.ts";
 import { fieldProblem, keyReused, missing, unmetProblem } from "../http/refusals.ts";
 import { JsonText, Reply, withWarnings } from "../http/reply.ts";
@@ -171,14 +171,13 @@ function retryRoute(): Route {
     tag: "flows",
     summary: "Retry the jobs of a flow that did not complete",
     description:
-      "Failed, cancelled and skipped jobs run again in dependency order. Completed jobs and " +
-      "compensations that already ran are not repeated.",
+      "Failed, cancelled and skipped jobs run again in dependency order. Completed jobs are " +
+      "not repeated. It is refused once a compensation has started.",
     params: flowParams,
     responses: DONE,
     handle: async ({ params: { id } }, { flows }) => {
       const outcome = await flows.retry(id);
-      if (!("record" in outcome)) return unmetProblem(outcome, "flow", id);
-      return shown(outcome.record, compensationWarnings(outcome.record.flow));
+      return "record" in outcome ? flowView(outcome.record) : unmetProblem(outcome, "flow", id);
     },
   });
 }

@@ -169,7 +169,9 @@ export class Operator {
     const outcome = answer?.body.detail ?? answer?.status ?? "no answer";
     this.options.reports.note(id, `operator: retries the flow: ${outcome}`);
     // The answer says nothing of what its jobs need.
-    if (answer?.status === 409 || this.options.random.chance(0.3)) await Promise.all(failed.map((job) => this.#retry(job.id)));
+    if (answer?.status === 409 || this.options.random.chance(0.3)) {
+      await Promise.all(failed.map((job) => this.#retry(job.id)));
+    }
   }
 
   async #retry(id: string, followed = 0): Promise<void> {

@@ -119,7 +119,7 @@ Deno.test("a key that may not read is told that a retry revives cancelled jobs",
   assert.match(String(warnings), /includes cancelled jobs/);
 });
 
-Deno.test("the retry of a flow warns of a compensation that has completed", async () => {
+Deno.test("the retry of a flow is refused after a compensation, even one that has failed", async () => {
   for (const name of ["work", "broken"]) {
     const { client, pass } = removalNode();
     const retry = { attempts: 1 };
@@ -130,7 +130,7 @@ Deno.test("the retry of a flow warns of a compensation that has completed", asyn
     ];
     await client.flows.submit({ id: "f", jobs });
     await pass("1s");
-    const { warnings = [] } = await client.flows.retry("f");
-    assert.match(warnings.join(), name === "work" ? /^the compensation refund .*taken back/ : /^$/);
+    await assert.rejects(client.flows.retry("f"), /compensation.*new flow.*resumeFlow: true/);
+    assert.equal((await client.job("f/ship").get()).attempts.length, 1);
   }
 });

@@ -991,7 +991,7 @@ export interface paths {
         readonly put?: never;
         /**
          * Retry the jobs of a flow that did not complete
-         * @description Failed, cancelled and skipped jobs run again in dependency order. Completed jobs and compensations that already ran are not repeated.
+         * @description Failed, cancelled and skipped jobs run again in dependency order. Completed jobs are not repeated. It is refused once a compensation has started.
          */
         readonly post: operations["retryFlow"];
         readonly delete?: never;

@@ -2,7 +2,6 @@
  * Warnings: what a retry says about a flow, around words that name nothing.
  * @module
  */
-import type { FlowState } from "../../../actors/flow/state.ts";
 
 const JOBS_NAMED_MAX = 10;
 
@@ -36,17 +35,6 @@ export const FLOW_WARNINGS = {
   notHeld:
     "may start dependents of this job before it has completed again, because they didn't answer",
 } as const;
-
-/** Of a flow that has just been retried: its completed compensations of jobs that now run again. */
-export function compensationWarnings({ graph, nodes }: FlowState): string[] {
-  const isLeft = (node: number) =>
-    nodes[node] === "c" &&
-    graph.edgesOf(node).some(({ parent, policy }) =>
-      policy === "compensate" && nodes[parent] !== "c"
-    );
-  return graph.nodes.filter((_, node) => isLeft(node)).slice(0, JOBS_NAMED_MAX)
-    .map(({ key }) => `the compensation ${key} ${FLOW_WARNINGS.started}`);
-}
 
 /** Of an ordinary flow, which doesn't learn how a rerun of a completed job ends. */
 export function failedSinceWarnings(keys: readonly string[]): string[] {
