@@ -16,7 +16,7 @@ const JOBS = [
   },
 ];
 
-async function endedFlow() {
+async function endedFlow(jobs = JOBS) {
   const node = await deadlineNode([{
     name: "states",
     run: ({ parents }) => [parents["late"]?.state, parents["expired"]?.state],
@@ -27,7 +27,7 @@ async function endedFlow() {
     await ask("DELETE /job/f%2Funwanted");
     await pass(60_000);
   };
-  await ask("POST /flow", { id: "f", jobs: JOBS, callback: { name: "quick" } });
+  await ask("POST /flow", { id: "f", jobs, callback: { name: "quick" } });
   await endRun();
   const summary = async (key: string) => {
     const { failed, counts } = ((await job(`f/${key}`)).payload as { flow: FlowSummary }).flow;
@@ -43,7 +43,9 @@ Deno.test("a callback names late and expired jobs, and only the late ones count 
 });
 
 Deno.test("after a retry of the flow, it doesn't name a job that a person has cancelled since", async () => {
-  const { ask, pass, endRun, summary } = await endedFlow();
+  const { ask, pass, endRun, summary } = await endedFlow(
+    JOBS.filter(({ key }) => key !== "amends"),
+  );
   await ask("POST /flow/f/retry");
   await pass(1_000);
   await ask("DELETE /job/f%2Fexpired");
