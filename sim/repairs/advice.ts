@@ -12,9 +12,10 @@ export interface RetryBody {
 }
 
 export type Advice =
-  /** A plain retry of another job, or of the refused one's parent. */
+  /** A plain retry of another job, or of this one's parent or failed child. */
   | { readonly kind: "job"; readonly id: string }
   | { readonly kind: "parent" }
+  | { readonly kind: "child" }
   | { readonly kind: "dismiss" }
   /** The same request with `resumeFlow`. */
   | { readonly kind: "resume" }
@@ -33,6 +34,7 @@ export function adviceOf(text: string): Advice | undefined {
       (fromStep) =>
         withOptions({ fromStep, ...text.includes("onlyFailed") && { onlyFailed: true } }),
     ],
+    [/retry that child/, () => ({ kind: "child" })],
     [/dismiss its failure/, () => ({ kind: "dismiss" })],
     [/resumeFlow/, () => ({ kind: "resume" })],
     [/(?<!completed; use )fromStart/, () => withOptions({ fromStart: true })],

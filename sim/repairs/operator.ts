@@ -46,7 +46,7 @@ export class Operator {
   readonly compensated = new Set<string>();
 
   /** What the warning of a job's last retry has advised, for when it fails again. */
-  readonly #warned = new Map<string, Extract<Advice, { kind: "options" }>>();
+  readonly #warned = new Map<string, Exclude<Advice, { kind: "resume" }>>();
   /** A bulk retry has warned of some job. */
   #looksCloser = false;
 
@@ -190,7 +190,7 @@ export class Operator {
     for (const warning of answer?.body.warnings ?? []) {
       reports.note(name, `operator: ${name} warns: ${jobs.named(warning)}`);
       const advice = adviceOf(warning);
-      if (advice?.kind === "options") this.#warned.set(id, advice);
+      if (advice?.kind === "options" || advice?.kind === "child") this.#warned.set(id, advice);
     }
     if (answer?.status !== 409) return;
     reports.note(name, `operator: ${name} refuses: ${jobs.named(answer.body.detail!)}`);
@@ -211,6 +211,12 @@ export class Operator {
     if (advice.kind === "dismiss") return void await this.#send("/jobs/dismiss", { ids: [id] });
     if (advice.kind === "job") return await this.#retry(advice.id, followed);
     if (advice.kind === "parent") return await this.#retry(state.spec.submittedBy!, followed);
+    if (advice.kind === "child") {
+      const children = jobs.all.filter((one) =>
+        one.state.spec.submittedBy === id && needsPerson(one.state)
+      );
+      return void await Promise.all(children.map((child) => this.#retry(child.id, followed)));
+    }
     const { fromStep } = advice.body;
     if (advice.isTold) provider.writeOff(name, fromStep);
     // They ask for one rerun of each failure, however often they send that.
