@@ -226,6 +226,18 @@ Deno.test("a plain retry leaves a fan-out as it is if a repair would repeat some
   }
 });
 
+Deno.test("a plain retry repairs a fan-out, even if a step before it has once failed", async () => {
+  let tries = 0;
+  const { orrery, terms } = await family(async (ctx, step) => {
+    await ctx.step("prepare", () => ++tries === 1 ? fail() : null);
+    await fanOut("X")(ctx, step);
+  });
+  terms.isDown = true;
+  await orrery("retry main");
+  terms.isDown = false;
+  assert.equal((await orrery("retry main")).ran, "send X,main");
+});
+
 Deno.test("the retry of an ancestor says that it can't repair the fan-out of a child", async () => {
   const { orrery } = await family(
     callMiddle,

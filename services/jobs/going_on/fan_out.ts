@@ -5,6 +5,7 @@
  * and creates no deleted child again, which may have completed meanwhile.
  * @module
  */
+import type { StepUse } from "../../../actors/job/attempt/step_starts.ts";
 import { isMarker } from "../../../actors/job/attempt/waits.ts";
 import { isExhausted } from "../../../actors/job/failure/hold.ts";
 import type { JobState } from "../../../actors/job/state.ts";
@@ -44,13 +45,14 @@ export async function readFanOutRepair(
 ): Promise<FanOutRepair | undefined> {
   const { job } = subject;
   if (!hasFailed(job) || job.waits?.itemPages === undefined || job.checkpoint !== "null") return;
-  if (causesOf(job).length > 0 || job.begun?.some(({ error }) => error)) return;
+  if (causesOf(job).length > 0) return;
   if (job.state === "failed" && job.waits.undos !== undefined) return;
   const journal = new Journal(system, subject);
   try {
     const outline = await journal.outlines();
     const failed = await readFailedFanOuts(journal, outline);
     const entries = entriesOf(job, outline).filter(({ name }) => !isMarker(name));
+    if (job.begun?.some((step) => step.error && !isStored(step, entries))) return;
     const isLast = (fanOut: Entry) => !entries.some((one) => follows(one, fanOut));
     const last = entries.find((one) => failed.has(one.id) && isLast(one));
     if (last === undefined) return;
@@ -66,4 +68,11 @@ export async function readFanOutRepair(
     // A history that can't be read is for the job's next attempt to report.
     if (!(error instanceof Obstacle)) throw error;
   }
+}
+
+/** The list of begun steps keeps the error of one that has succeeded since. */
+function isStored({ name, turn }: StepUse, entries: readonly Entry[]): boolean {
+  return entries.some((one) =>
+    one.kind === "step" && one.name === name && one.turn === turn && one.delivered !== undefined
+  );
 }
