@@ -131,6 +131,6 @@ Deno.test("the retry of a flow is refused after a compensation, even one that ha
     await client.flows.submit({ id: "f", jobs });
     await pass("1s");
     await assert.rejects(client.flows.retry("f"), /compensation.*new flow.*resumeFlow: true/);
-    assert.equal((await client.job("f/ship").get()).attempts.length, 1);
+    assert.equal((await client.job("f/ship").get()).attempts?.length, 1);
   }
 });
