@@ -207,7 +207,9 @@ class Draw {
         trouble: "declines",
       });
       const second = this.#charging(`${name}.second`, this.#charge(name, place));
-      return { kind, first, ms: random.pick([0, 3_000]), second };
+      // Without a wait between two steps that both throw, the next attempt runs both again (docs/steps.md).
+      const areSteps = first.kind === "step" && second.kind === "step";
+      return { kind, first, ms: random.pick([areSteps ? 1 : 0, 3_000]), second };
     }
     if (kind !== "fan-out") return this.#action(name, place);
     return {
