@@ -33,6 +33,7 @@ const LEFT_OUT: Readonly<Record<string, readonly string[]>> = {
     ...["GET /sign-in", "GET /sign-in/callback", "POST /sign-out"],
   ],
   "for the dashboard's pages of a fan-out": ["GET /jobs idPrefix", "GET /jobs tookAtLeast"],
+  "it has no effect": ["POST /jobs/retry keepTime", "POST /job/{id}/retry keepTime"],
   "for workers": ["POST /work", "GET /replays", "POST /replays"],
   "for client libraries": [
     ...["POST /job/{id}/amend", "GET /flow/{id}/parents", "DELETE /flow/{id}/parents"],

@@ -250,3 +250,10 @@ Deno.test("the retry of an ancestor says that it can't repair the fan-out of a c
   );
   assert.equal(ran, "");
 });
+
+Deno.test("a dry run says that ancestors go on, unless it has selected them", async () => {
+  const { orrery } = await family(fanOut("XY"));
+  const { err, ran } = await orrery("retry LEAF --dry-run");
+  assert.match(err, /also retries the ancestors.*other failed children/);
+  assert.deepEqual([ran, (await orrery("retry-all --state failed --dry-run")).err], ["", ""]);
+});

@@ -19,7 +19,7 @@ import { AUDIT_IDS_MAX } from "../../limits.ts";
 import { findJobs, isOfFilter } from "../find/find_jobs.ts";
 import { mayHavePastDeadline } from "../find/past_deadline.ts";
 import { Families } from "../going_on/families.ts";
-import { type Plan, Planner } from "../going_on/planner.ts";
+import { type Plan, PLAN_WARNINGS, Planner } from "../going_on/planner.ts";
 import { type FlowOrder, orderOf } from "../in_flow/in_order.ts";
 import { Lineage } from "../in_flow/lineage.ts";
 import {
@@ -286,6 +286,8 @@ class BulkCall {
     const roles = this.#families.rolesOf(plans);
     for (const [id, role] of roles) {
       if (role.kind !== "acts") sizes.delete(id);
+      const top = plans.get(id)!.ancestors.at(-1);
+      if (this.#dryRun && top && !plans.has(top)) this.#warnings.add(PLAN_WARNINGS.goesOn);
     }
     const planOf = (id: ActorId) => {
       const role = roles.get(id);

@@ -73,6 +73,9 @@ interface Line {
 
 /** They name nothing, so a key that may not read gets them too. */
 export const PLAN_WARNINGS = {
+  /** Only in a dry run. */
+  goesOn: "this also retries the ancestors that have failed for these jobs. In a plain retry, " +
+    "their other failed children and items run too",
   forbidden:
     "an ancestor that has failed for this job stays failed, because the key may not run it",
   compensation: compensationText("an ancestor", "other work", "that ancestor"),

@@ -64,9 +64,7 @@ export async function repairsFanOut({ page, complaints, url, client }: Visit): P
   await send(client, "POST /job", { name: "embed", id: "upload" });
   await client.reach("upload", "failed");
   await page.goto(`${url}/#/jobs/upload`);
-  await page.getByRole("button", { name: "Retry", exact: true }).click();
-  await page.getByText(/Warning: the failed items of the fan-out "embed" stay failed/).waitFor();
-  await client.reach("upload", "failed");
+  await page.getByRole("button", { name: "Retry the failed items…" }).waitFor();
   await picture(page, "repair-row");
   for (const [name, children] of [["List all", 5], ["List the failed ones", 2]] as const) {
     await page.getByRole("link", { name }).click();

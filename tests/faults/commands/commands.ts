@@ -103,7 +103,7 @@ const IN_BULK: Record<string, [verb: string, may?: readonly Licence[], terms?: J
   "cancel": ["cancel", ["cancel"]],
   "run": ["run", ["hurry"]],
   "retry": ["retry", RETRY],
-  "restart on time": ["retry", RETRY, { fromStart: true }],
+  "restart on time": ["retry", RETRY, { fromStart: true, keepTime: true }],
   "resume": ["retry", RETRY, { resumeFlow: true, spread: "1m" }],
   "rerun": ["retry", RETRY, { fromStep: "charge [key order]", onlyItems: true }],
   "accept changes": ["retry", RETRY, { acceptChange: true }],

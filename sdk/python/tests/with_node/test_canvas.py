@@ -457,7 +457,6 @@ def test_a_skipped_task_succeeds_when_the_failed_one_is_retried() -> None:
     with pytest.raises(orrery.JobNotCompletedError, match="once"):
         result.get(HANGS_AFTER_SECONDS)
     result.parent.job.retry()
-    until(result.successful)
     assert (result.get(HANGS_AFTER_SECONDS), result.state) == (3, "SUCCESS")
 
 
