@@ -208,7 +208,8 @@ export function refusalOfStanding(
   }
   if (!isBlind || standing !== "counted" && standing !== "orphan") return undefined;
   const why = `${UNSURE[standing]}. If it hasn't, retry this job by its id`;
-  const repair = ", or repair a fan-out from its parent with --only-failed";
+  const repair = ", or repair a fan-out from its parent with --only-failed, which repeats " +
+    "what has completed after the fan-out, with new idempotency keys";
   return { kind: "refused", state, why, general: standing === "counted" ? why + repair : why };
 }
 
