@@ -73,8 +73,11 @@ export function alertEventsOf(
   };
   const why = after.purged ? "was deleted" : "was restarted";
   if (after.purged && isOpenFailure(before)) add("job.failed", "closed", `${spec.name} ${why}`);
-  if (after.handled && !before.handled && countsAsFailed(before)) {
-    add("job.failed", "closed", `the parent of ${spec.name} has gone on without it`);
+  // The alert of a retried child is still open when that fails again.
+  if (
+    after.handled && !before.handled && (countsAsFailed(before) || spentBeforeRetry(before) > 0)
+  ) {
+    add("job.failed", "closed", `the failure of ${spec.name} is left to its parent`);
   }
   for (const level of before.breached) {
     const kind = kindOf(level, before);

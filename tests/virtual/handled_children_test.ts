@@ -216,7 +216,7 @@ Deno.test("a child that is run again without its parent, and fails again, is ope
 
 Deno.test("a child that its parent's retry has run again is handled if the parent now catches", async () => {
   let catches = false;
-  const { retry, pass, inbox, child } = await billing({
+  const { retry, pass, inbox, alerts, child } = await billing({
     main: (ctx) => ctx.call("charge").catch((error) => catches || Promise.reject(error)),
   });
   await retry((await child()).id, { fromStart: true });
