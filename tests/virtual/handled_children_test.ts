@@ -226,6 +226,7 @@ Deno.test("a child that its parent's retry has run again is handled if the paren
   await retry((await child()).id);
   await pass("5s");
   assert.deepEqual([await inbox(), (await child()).handled?.by], [[], "main"]);
+  assert.deepEqual(await alerts(), ["charge resolved", "main resolved"]);
 });
 
 Deno.test("a grandchild is handled with the child that has failed for it", async () => {

@@ -501,6 +501,41 @@ Deno.test("a flow goes on from a failed job that is completed, unless it has com
   await assert.rejects((await first("charge")).complete(1), /compensat/);
 });
 
+Deno.test("a held child that misses its deadline gets a failure job, and its parent may catch that", async () => {
+  const { shop, client, first, pass, inbox } = billing({
+    charge: { retry: { ...HOLD, attempts: 1 }, onFailure: "void", sla: { cancelAfter: "2h" } },
+    more: { dunning: (ctx) => ctx.call("charge", null).catch(({ name }) => name) },
+  });
+  const dunning = await client.submit("dunning", null);
+  await pass();
+  assert.deepEqual([await stateOf(await first("charge")), shop.done], ["held", ["charge"]]);
+  await pass("2h");
+  assert.equal(await dunning.result(), "JobDeadlineExceeded");
+  assert.deepEqual([shop.done, await inbox()], [["charge", "void"], []]);
+});
+
+Deno.test("recovered failures don't hold a job, and each retry gives the failing step all attempts", async () => {
+  const tries: string[] = [];
+  const { run, pass } = billing({
+    more: {
+      async steps(ctx) {
+        for (const name of ["a", "b", "c"]) {
+          await ctx.step(name, () => {
+            const isFirst = !tries.includes(name);
+            tries.push(name);
+            if (isFirst || name === "c") throw new Error("down");
+          });
+        }
+      },
+    },
+  });
+  const job = await run("steps", { retry: { ...HOLD, attempts: 2 } });
+  assert.deepEqual([await stateOf(job), tries.join("")], ["held", "aabbcc"]);
+  await job.retry();
+  await pass();
+  assert.deepEqual([await stateOf(job), tries.join("")], ["held", "aabbcccc"]);
+});
+
 Deno.test("a held job gets no failure job, and is rerun from a step", async () => {
   const { shop, run, pass } = billing({
     invoice: { retry: HOLD, onFailure: "void" },
