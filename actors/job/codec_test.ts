@@ -60,6 +60,7 @@ const specs: fc.Arbitrary<JobSpec> = fc.record({
   parentSpanId: fc.string(),
   incarnation: fc.constant("3f0c9a17be42"),
   keyOrigin: fc.constantFrom("caller" as const, "declined" as const, "submitter" as const),
+  retakesTurn: fc.constant(true as const),
   callersTurns: fc.constant(["accounts account-7"]),
   submittedBy: fc.constantFrom(actorId("a/b")),
   submitter: fc.constantFrom("ci", "jwt:alice"),

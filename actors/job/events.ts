@@ -14,6 +14,7 @@ import { filtered } from "../../runtime/memory/short_lists.ts";
 import type { Draft } from "../../runtime/snapshot.ts";
 import { isEnd, type JobState } from "./state.ts";
 import { type JobStep, withInserts } from "./step.ts";
+import { uniqueKeyOf } from "./submitting/callers_turns.ts";
 import { isWindingDown } from "./waits/winding_down.ts";
 
 /** One change of a job. */
@@ -109,9 +110,9 @@ export function observersBy(
   ) => void,
 ): JobSubscriber {
   return {
-    ended: ({ id: jobId, after, after: { state, spec: { observer, uniqueKey } } }) => {
+    ended: ({ id: jobId, after, after: { state, spec, spec: { observer } } }) => {
       // A unique key hears of such a job when it has wound down (waits/outbox.ts).
-      if (observer === undefined || uniqueKey !== undefined && isWindingDown(after)) return;
+      if (observer === undefined || uniqueKeyOf(spec) !== undefined && isWindingDown(after)) return;
       send(observer, { kind: "job-over", jobId, ...(state === "failed" && { failed: true }) });
     },
   };

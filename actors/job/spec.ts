@@ -131,8 +131,10 @@ export interface JobSpec {
    * (submitting/inherited_keys.ts).
    */
   readonly keyOrigin?: "caller" | "declined" | "submitter";
-  /** The ordered keys whose turn the jobs that wait for it had when it was created, each as `QUEUE KEY`, and `UNIQUE_TURN` for a unique key. */
+  /** The ordered keys whose turn the jobs that wait for it had when it was created, and their unique key (submitting/callers_turns.ts). */
   readonly callersTurns?: readonly string[];
+  /** It is a retried undo that takes its place in the last of those ordered keys (submitting/retried_undo.ts). */
+  readonly retakesTurn?: true;
   /** W3C trace id (32 hex digits) of the request that created it; null without tracing. */
   readonly traceId: string | null;
   /** The span of its submission (16 hex digits), the parent of its attempts' spans; absent: they are not traced. */

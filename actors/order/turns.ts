@@ -47,6 +47,7 @@ import {
   withLogLine,
   withState,
 } from "../job/step.ts";
+import { orderedKeyOf, uniqueKeyOf } from "../job/submitting/callers_turns.ts";
 import { outOfCallersTurn } from "../job/submitting/retried_undo.ts";
 import { RELAY_QUEUE, relayTaskOf } from "../job/submitting/relay.ts";
 import { isUndoing } from "../job/waits/state.ts";
@@ -77,13 +78,14 @@ export interface TurnTerms {
 }
 
 /** The id of the ordered key of a job that has a concurrency key. */
-export function keyIdOf({ queue, concurrencyKey }: JobSpec): ActorId {
+export function keyIdOf(spec: JobSpec): ActorId {
+  const { queue, concurrencyKey } = orderedKeyOf(spec);
   return orderedKeyId(queue, concurrencyKey ?? "");
 }
 
 /** Tells whether such a job takes a place if its queue is ordered (submit.IK2). */
-export function takesPlace({ concurrencyKey, keyOrigin }: JobSpec): boolean {
-  return concurrencyKey !== null && keyOrigin !== "caller";
+export function takesPlace({ concurrencyKey, keyOrigin, retakesTurn }: JobSpec): boolean {
+  return retakesTurn ?? (concurrencyKey !== null && keyOrigin !== "caller");
 }
 
 /** Tells whether such a job, or the list that such an item begins, takes that place when it is created at `nowMs`. */
@@ -167,13 +169,14 @@ export function goAhead(
   { nowMs }: ReducerContext,
 ): JobStep {
   if (job.turn?.ticket !== ticket || !job.turn.isHeld) return refused(job, "it no longer waits");
-  const spec = { ...job.spec, keyOrigin: "caller" } as const;
+  const { retakesTurn: _, ...own } = job.spec;
+  const spec = { ...own, keyOrigin: "caller" } as const;
   return withLogLine(
     job.finishedAtMs === null
       ? withBody(transitionTo({ ...job, spec }, {}, { nowMs }))
       : unchanged({ ...job, turn: { ticket, isHeld: false } }),
     `${new Date(nowMs).toISOString()} this job goes ahead of the others of its key ` +
-      `"${spec.concurrencyKey}", because the first of them waits for it`,
+      `"${orderedKeyOf(job.spec).concurrencyKey}", because the first of them waits for it`,
   );
 }
 
@@ -199,7 +202,8 @@ export function awaitTurn(
   context: ReducerContext,
   terms: TurnTerms,
 ): JobStep | undefined {
-  if (message.kind === "start" && job.spec.concurrencyKey !== null && isWaiting(job.state)) {
+  const isKeyedStart = message.kind === "start" && orderedKeyOf(job.spec).concurrencyKey !== null;
+  if (isKeyedStart && isWaiting(job.state)) {
     if (job.turn?.isHeld) return refused(job, "it waits for its turn"); // (order.T1)
     if (lacksPlace(job, terms)) {
       if (isTooEarlyForPlace(job, context.nowMs)) return refused(job, "it is not due yet");
@@ -222,7 +226,7 @@ export function awaitTurn(
 /** Lets a job that has ended, moved, come back or got another time leave or join its ordered key (order.T3). */
 export function joinOrLeaveKey(asked: JobStep, change: JobChange, terms: TurnTerms): JobStep {
   const { before: job, message, context } = change;
-  const step = leavingRoom(outOfCallersTurn(asked, change), change, terms);
+  const step = leavingRoom(outOfCallersTurn(asked, change, terms.isOrdered), change, terms);
   const after = step.state;
   const isOver = !mayHavePlace(after) ||
     message.kind === "go-ahead" && after.finishedAtMs === null ||
@@ -286,7 +290,7 @@ function jobInOrderedQueue(
 
 /** Tells whether the job runs only in a turn of its key. */
 export function needsTurn({ spec }: JobState, { isOrdered }: TurnTerms): boolean {
-  return takesPlace(spec) && isOrdered(spec.queue);
+  return takesPlace(spec) && isOrdered(orderedKeyOf(spec).queue);
 }
 
 /** Tells whether the job would have to join its key before it starts. */
@@ -337,7 +341,7 @@ function moved(
   }
   if (joins) {
     const { spec } = step.state;
-    const isFollowed = spec.uniqueKey !== undefined && spec.observer !== undefined;
+    const isFollowed = uniqueKeyOf(spec) !== undefined && spec.observer !== undefined;
     news.push({ key: keyIdOf(spec), join: [[id, ticket]], ...(isFollowed && { isFollowed }) });
   }
   const next = withTurn(step, joins ? { ticket, isHeld: true } : undefined);

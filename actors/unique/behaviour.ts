@@ -26,7 +26,7 @@ import { decoded, withFields } from "../../runtime/unreadable.ts";
 import { draftsOfJob } from "../deadline/job_drafts.ts";
 import type { JobSpec } from "../job/spec.ts";
 import type { FirstSignals } from "../job/waits/key_signal_state.ts";
-import { type KeyHolder, RELEASED_UNTIL_MS } from "./dedup_rule.ts";
+import { type KeyHolder, RELEASED_UNTIL_MS, retriedUndoOf } from "./dedup_rule.ts";
 
 /** `Snapshot.kind` of a unique key. */
 export const UNIQUE_KEY_KIND = "unique";
@@ -58,6 +58,8 @@ export interface ReadHolder {
   readonly insteadRetried?: number | null;
   /** Its {@link claimOf}. Absent: it isn't compared. */
   readonly insteadClaim?: string | null;
+  /** Its {@link undoMarkOf}. Absent: it isn't compared. */
+  readonly insteadUndo?: string | null;
   /** The key had no record, and its owner needn't look for one. */
   readonly isNew?: true;
 }
@@ -106,8 +108,8 @@ export type UniqueKeyReply =
 
 /** A unique key's effects. */
 export type UniqueKeyEffect =
-  /** Read whether the job has ended, and reply with `looked`. */
-  | { readonly kind: "look"; readonly jobId: string }
+  /** Read whether the job and the retried undo have ended, and reply with `looked`. */
+  | { readonly kind: "look"; readonly jobId: string; readonly undo?: string }
   /** Make the job report its end with `job-over`. */
   | { readonly kind: "watch"; readonly jobId: string }
   /** Notify the job that its key is free, and then reply with `freed`. */
@@ -151,7 +153,13 @@ export function readHolderOf(holder: KeyHolder | null): ReadHolder {
     instead: holder?.jobId ?? null,
     insteadRetried: holder?.retriedVersion ?? null,
     insteadClaim: claimOf(holder),
+    insteadUndo: undoMarkOf(holder),
   };
+}
+
+/** Changes with each retry of an undo (unique.Q13). */
+function undoMarkOf(holder: KeyHolder | null): string | null {
+  return holder?.undo ? `${holder.undo.jobId} ${holder.undo.version}` : null;
 }
 
 /** Changes when the job of a reservation is stored, or begins to take signals, so that nobody who has missed that takes its place. */
@@ -217,7 +225,12 @@ function admit(
   const { jobId = null, retriedVersion = null } = state.holder ?? {};
   const claim = claimOf(state.holder);
   const { instead, insteadRetried = retriedVersion, insteadClaim = claim, holder } = message;
-  if (jobId !== instead || retriedVersion !== insteadRetried || claim !== insteadClaim) {
+  const hasMissedUndo = message.insteadUndo !== undefined &&
+    message.insteadUndo !== undoMarkOf(state.holder);
+  if (
+    jobId !== instead || retriedVersion !== insteadRetried || claim !== insteadClaim ||
+    hasMissedUndo
+  ) {
     return { state, reply: { kind: "outrun" }, effects: [] };
   }
   const { after } = holder;
@@ -261,7 +274,8 @@ function wake(state: UniqueKeyState, nowMs: number): UniqueKeyStep {
   const { holder } = state;
   if (holder === null || state.lookAtMs === null) return { state, reply: DONE, effects: [] };
   const { after, stage, jobId } = holder;
-  const [effect = { kind: "look", jobId } as const] = releaseOf(holder);
+  const undo = retriedUndoOf(holder);
+  const [effect = { kind: "look", jobId, ...undo && { undo } } as const] = releaseOf(holder);
   const everyMs = (after ?? stage) === undefined
     ? HOLDER_CHECK_EVERY_MS
     : PREDECESSOR_CHECK_EVERY_MS;
@@ -321,7 +335,8 @@ function looked(
   // The job may have been read before its retry, or have taken the id of a purged one.
   const isEarly = holder !== null && !isDeleted && (nowMs < holder.keptToMs ||
     holder.retriedVersion !== undefined && nowMs < holder.dueAtMs + HOLDER_CHECK_EVERY_MS);
-  const isFree = over && !isEarly && holder?.jobId === jobId &&
+  const isUndoEarly = holder?.undo && nowMs < holder.undo.atMs + HOLDER_CHECK_EVERY_MS;
+  const isFree = over && !isEarly && !isUndoEarly && holder?.jobId === jobId &&
     nowMs >= startedAtMs + Math.max(holder.everyMs ?? 0, KEPT_AFTER_START_MS);
   // A deleted job may have started a moment ago.
   const forgottenAtMs = nowMs + (isDeleted ? KEPT_AFTER_START_MS : 0);

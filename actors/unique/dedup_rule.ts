@@ -19,6 +19,8 @@
  * displaces or follows it meanwhile. If it keeps them instead, the key goes only to a job that gets them.
  * unique.Q11. A job that is being cancelled or is winding down absorbs no submission, whatever its `onConflict`: that
  * gets a job of its own, which follows.
+ * unique.Q13. An undo that is retried by hand is noted beside the ended holder, which keeps its window and its signals.
+ * The key's next job follows that undo.
  * Not here: simultaneous submissions (behaviour.ts), reads and writes
  * (services/jobs/submit/deduplicated_submission.ts).
  * @module
@@ -29,6 +31,7 @@ import { isBlockedBy } from "../job/blockers.ts";
 import { unreachable } from "../../runtime/fault.ts";
 import { isUntouched } from "../job/start.ts";
 import type { JobState } from "../job/state.ts";
+import { isUndoId } from "../job/submitting/child_ids.ts";
 import type { DedupRule } from "./spec.ts";
 import { isPassingOn, owesSignals } from "../job/waits/key_signal_state.ts";
 
@@ -58,6 +61,10 @@ export interface KeyHolder {
   readonly everyMs?: number;
   /** Its job had ended, with this version, and got the key back for a manual retry (unique.Q7). */
   readonly retriedVersion?: number;
+  /** Its job has ended, and this undo got the key for a manual retry, at this version and time (unique.Q13). */
+  readonly undo?:
+    | { readonly jobId: string; readonly version: number; readonly atMs: number }
+    | undefined;
   /** For a job with an id of its own: tells it from others that have had this id (unique.Q8). */
   readonly claim?: string;
   /** Such a job may not exist yet (`reserved`), or waits to be released (`stored`); absent: neither. */
@@ -188,6 +195,7 @@ export function behind(
   { holder, job, isStopping }: KeyLookup,
   nowMs: number,
 ): Pick<KeyHolder, "after" | "followsStopping"> {
+  if (holder?.undo) return { after: holder.undo.jobId, followsStopping: true }; // (unique.Q13)
   if (holder === null || job === null) return {};
   const { after } = holder;
   // A job that was never released has done nothing, but the one before it is at work.
@@ -196,6 +204,11 @@ export function behind(
   if (after !== undefined && isUnreleased) return { after, followsStopping: true };
   const isAwaited = isStopping && nowMs < (holder.untilMs ?? Infinity);
   return isAwaited ? { after: holder.jobId, followsStopping: true } : {};
+}
+
+/** The retried undo that the key's next job may have to follow. A follower that has gone passes it on (unique.Q13). */
+export function retriedUndoOf({ undo, after, jobId }: KeyHolder): string | undefined {
+  return undo?.jobId ?? [after, jobId].find((id) => id !== undefined && isUndoId(id));
 }
 
 function isWaitingFollower({ after }: KeyHolder, job: HolderJob): boolean {

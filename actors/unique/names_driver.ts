@@ -4,7 +4,9 @@
  */
 import { sha256 } from "../../runtime/builtin_module_driver.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
-import { decodeJob, JOB_KIND } from "../job/codec.ts";
+import { ifReadable } from "../../runtime/unreadable.ts";
+import { decodeJob, isPurged, JOB_KIND } from "../job/codec.ts";
+import { isWindingDown } from "../job/waits/winding_down.ts";
 import type { DedupRule } from "./spec.ts";
 
 /** Names a key: 44 characters, the same on every node. */
@@ -15,6 +17,12 @@ export function sharedKeyHash({ mode, key }: Pick<DedupRule, "mode" | "key">): s
 /** False for an id of the user's own. */
 export function isNamedAfterKey(jobId: string, hash: string): boolean {
   return jobId.startsWith(`${hash}@`);
+}
+
+/** Tells whether the job has yet to end or to wind down. One that can't be read holds nothing. */
+export function isAtWork(job: Snapshot | undefined): boolean {
+  const state = job && !isPurged(job) ? ifReadable(() => decodeJob(job)) : undefined;
+  return state !== undefined && (state.finishedAtMs === null || isWindingDown(state));
 }
 
 /** Tells whether the job was submitted with this key. An id of the user's own may have gone to another job since. */

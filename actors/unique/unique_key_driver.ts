@@ -12,11 +12,12 @@ import { type ActorId, actorId } from "../../runtime/ids.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
 import { decodeJob, isOver } from "../job/codec.ts";
 import type { JobMessage, JobReply } from "../job/messages.ts";
+import { isUndoId } from "../job/submitting/child_ids.ts";
 import { owesSignals } from "../job/waits/key_signal_state.ts";
 import { isWindingDown } from "../job/waits/winding_down.ts";
 import type { UniqueKeyEffect, UniqueKeyMessage } from "./behaviour.ts";
 import { firstStartMs } from "./dedup_rule.ts";
-import { isNamedAfterKey, isOfKey } from "./names_driver.ts";
+import { isAtWork, isNamedAfterKey, isOfKey } from "./names_driver.ts";
 
 type Settle = (settled: MessageOutcome<JobReply>) => void;
 
@@ -42,14 +43,15 @@ export function performUniqueKeys(
     const job = actorId(jobId);
     const hash = id.slice(0, id.indexOf("@"));
     const sendToOwn = (message: JobMessage, settle: Settle): void => {
-      if (isNamedAfterKey(jobId, hash)) return sendToJob(job, message, settle);
+      if (isNamedAfterKey(jobId, hash) || isUndoId(jobId)) return sendToJob(job, message, settle);
       readOwn(job, hash)
         .then((found) => found ? sendToJob(job, message, settle) : settle({ kind: "missing" }))
         .catch(reportIfBug);
     };
     switch (effect.kind) {
       case "look":
-        return void readOwn(job, hash).then((found) => {
+        return void readOwn(job, hash).then(async (found) => {
+          if (effect.undo && isAtWork(await read(actorId(effect.undo)))) return; // (unique.Q13)
           const state = found && decodeJob(found);
           const startedAtMs = state && firstStartMs(state);
           const over = isOver(found) && !(state && (owesSignals(state) || isWindingDown(state))); // (unique.Q9)

@@ -5,6 +5,7 @@
  */
 import { blockersOf } from "../../actors/job/blockers.ts";
 import { ownJob } from "../../actors/job/ownership.ts";
+import { orderedKeyOf } from "../../actors/job/submitting/callers_turns.ts";
 import { isUndoId } from "../../actors/job/submitting/child_ids.ts";
 import { isHeldParent } from "../../actors/job/waits/held_parent.ts";
 import { readFirstAtWork } from "../../actors/job/waits/winding_down_driver.ts";
@@ -43,7 +44,7 @@ export async function withBlockingJobs(
     if (holder === undefined || holder === record.id) return record;
     const { reason } = record.waiting!;
     const key = reason === "key-order"
-      ? `key "${record.job.spec.concurrencyKey}"`
+      ? `key "${orderedKeyOf(record.job.spec).concurrencyKey}"`
       : "its unique key";
     const { id: blockedBy = holder, whose = "" } = atWork.get(holder) ?? {};
     const detail = `${key} is blocked by job ${blockedBy}${whose}`;

@@ -8,6 +8,7 @@ import { ownJob } from "../../actors/job/ownership.ts";
 import type { JobChanges } from "../../actors/job/spec.ts";
 import type { JobState } from "../../actors/job/state.ts";
 import { childrenOf } from "../../actors/job/waits/outbox.ts";
+import { orderedKeyId } from "../../actors/order/ids.ts";
 import { keyIdOf } from "../../actors/order/turns.ts";
 import { type ActorId, actorId } from "../../runtime/ids.ts";
 import type { Unmet } from "./requests.ts";
@@ -32,7 +33,7 @@ export async function refusalOfMove(
   const job = ownJob(await system.read(id), onBehalfOf);
   if (job?.finishedAtMs !== null) return undefined;
   const { queue = job.spec.queue, concurrencyKey = job.spec.concurrencyKey } = changes;
-  const key = keyIdOf({ ...job.spec, queue, concurrencyKey });
+  const key = orderedKeyId(queue, concurrencyKey ?? "");
   // A child with the key of its caller takes no place.
   const isInherited = job.spec.keyOrigin === "caller" && concurrencyKey === job.spec.concurrencyKey;
   if (isInherited || key === keyIdOf(job.spec) || !queues.isOrdered(queue)) return undefined;

@@ -2,6 +2,7 @@
  * Record: a stored job as the gateway shows it: with its misses up to now, and why it waits.
  * @module
  */
+import { orderedKeyOf } from "../../actors/job/submitting/callers_turns.ts";
 import { isControlHandler } from "../../actors/queue/own_traffic.ts";
 import { blockersOf } from "../../actors/job/blockers.ts";
 import { decodeJob, JOB_KIND, laneOfJob } from "../../actors/job/codec.ts";
@@ -71,7 +72,8 @@ export function waitingOf(job: JobState, context: RecordContext): JobWaitReason 
     return { reason: "flow-parents", detail };
   }
   if (blocker === "turn") {
-    const detail = `it waits for its turn in the order of key "${job.spec.concurrencyKey}"`;
+    const key = orderedKeyOf(job.spec).concurrencyKey;
+    const detail = `it waits for its turn in the order of key "${key}"`;
     return { reason: "key-order", detail };
   }
   if (job.waiting === "handler" && job.runAtMs <= nowMs) {

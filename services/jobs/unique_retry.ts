@@ -1,5 +1,6 @@
 /**
- * UniqueRetry: a finished job takes its unique key back before it is retried by hand (unique.Q1, unique.Q7).
+ * UniqueRetry: a finished job takes its unique key back before it is retried by hand (unique.Q1, unique.Q7), and an
+ * undo takes that of its caller (unique.Q13).
  * @module
  */
 import { decodeJob } from "../../actors/job/codec.ts";
@@ -7,6 +8,7 @@ import { refusalOfRetry } from "../../actors/job/commands/retry.ts";
 import type { OnBehalfOf } from "../../actors/job/messages.ts";
 import { isOwn, ownJob } from "../../actors/job/ownership.ts";
 import type { JobState } from "../../actors/job/state.ts";
+import { isUndoId } from "../../actors/job/submitting/child_ids.ts";
 import {
   isPassingOn,
   KEEPS_SIGNALS,
@@ -20,7 +22,8 @@ import {
   type UniqueKeyMessage,
   type UniqueKeyReply,
 } from "../../actors/unique/behaviour.ts";
-import { holds } from "../../actors/unique/dedup_rule.ts";
+import { holds, type KeyHolder } from "../../actors/unique/dedup_rule.ts";
+import { isAtWork } from "../../actors/unique/names_driver.ts";
 import { passOnSignals } from "../../actors/unique/successor_driver.ts";
 import { delay } from "../../runtime/async.ts";
 import { actorId, isActorId } from "../../runtime/ids.ts";
@@ -34,7 +37,7 @@ import {
   type SharedKeyState,
   storedKey,
 } from "./submit/shared_key.ts";
-import { uniqueHashOf } from "./submit/unique_ids.ts";
+import { heldHashOf } from "./submit/unique_ids.ts";
 
 const TAKEN = { general: "another job holds its unique key", isTemporary: true } as const;
 
@@ -49,7 +52,7 @@ export async function retakeUniqueKey(
 ): Promise<Clearance> {
   if (terms.acceptChange || !isActorId(id)) return {};
   const spec = ownJob(await deps.system.read(id), {})?.spec;
-  const hash = spec && uniqueHashOf(id, spec);
+  const hash = spec && heldHashOf(id, spec);
   if (hash === undefined) return {};
   const endMs = deps.clock.wallMs() + BUSY_MS_MAX;
   do {
@@ -67,7 +70,7 @@ export function uniqueKeyForecast(
 ): (id: string, job: JobState) => Promise<Unmet | undefined> {
   const retried = new Map<string, string>();
   return async (id, { state, finishedAtMs, spec }) => {
-    const hash = uniqueHashOf(id, spec);
+    const hash = heldHashOf(id, spec);
     if (hash === undefined || finishedAtMs === null) return undefined;
     const why = retried.has(hash)
       ? `its unique key would be held by job ${retried.get(hash)}`
@@ -92,7 +95,7 @@ async function tryRetake(
   const cleared = { ifVersion: snapshot.version };
   // The job gives its own reason, unless it is held: then it has kept its key.
   if (job === undefined || refusalOfRetry(job, wish) !== undefined) return cleared;
-  if (uniqueHashOf(id, job.spec) !== hash) return cleared;
+  if (heldHashOf(id, job.spec) !== hash) return cleared;
   const why = whyTaken(key, { id, onBehalfOf, nowMs: deps.clock.wallMs() });
   if (why !== null) return { kind: "refused", state: job.state, why, ...TAKEN };
   if (keepsSignals(job) && key.read.instead !== id) { // (waits.KS2)
@@ -103,13 +106,23 @@ async function tryRetake(
 
 /** A job that has outlasted its window no longer holds the key, but a retry doesn't run beside it either. */
 function whyTaken(
-  { holder, job: snapshot }: SharedKeyState,
+  { holder, job: snapshot, undo }: SharedKeyState,
   { id, onBehalfOf, nowMs }: {
     readonly id: string;
     readonly onBehalfOf: OnBehalfOf;
     readonly nowMs: number;
   },
 ): string | null {
+  const nameOf = (one: Snapshot) =>
+    isOwn(decodeJob(one), onBehalfOf) ? `job ${one.id}` : "a job in another namespace";
+  const isUndo = isUndoId(id);
+  const atWork = [undo, isUndo ? snapshot : null].find((one) =>
+    one && one.id !== id && isAtWork(one)
+  );
+  if (atWork) {
+    return `its ${isUndo ? "caller's " : ""}unique key is held by ${nameOf(atWork)}: ` +
+      "retry this job when that one has ended, with its undos and children";
+  }
   if (snapshot === null) return null;
   const job = decodeJob(snapshot);
   if (snapshot.id === id) {
@@ -119,7 +132,7 @@ function whyTaken(
       ? "its unique key is held by the job before it: wait for that job's undos and children to end"
       : null;
   }
-  const who = isOwn(job, onBehalfOf) ? `job ${snapshot.id}` : "a job in another namespace";
+  const who = nameOf(snapshot);
   if (job.finishedAtMs === null) {
     return `its unique key is held by ${who}: wait for that job to finish, or cancel it`;
   }
@@ -129,13 +142,13 @@ function whyTaken(
   if (isPassingOn(job)) {
     return `its unique key is going to a new job with the unread signals of ${who}`;
   }
+  if (isUndo) return null;
   if (keepsSignals(job)) return `${who} ${KEEPS_SIGNALS}`;
   return holds({ holder, job }, nowMs)
     ? `its unique key is held by ${who}, which has completed: wait for the end of its window`
     : null;
 }
 
-/** The job keeps its window while that lasts; otherwise it holds the key until it has finished. */
 async function readmit(
   { system, clock }: SharedKeyDeps,
   job: Snapshot,
@@ -145,13 +158,32 @@ async function readmit(
   },
 ): Promise<boolean> {
   const nowMs = clock.wallMs();
-  const { id: jobId, version: retriedVersion } = job;
   const keeper = uniqueKeyId(hash);
   if (!exists) await system.create(draftOfUniqueKey(keeper, nowMs));
+  const holder = isUndoId(job.id) ? besideHolder(job, last, nowMs) : asHolder(job, last, nowMs);
+  const outcome = await system.ref<UniqueKeyMessage, UniqueKeyReply>(UNIQUE_KEY_KIND, keeper)
+    .ask({ kind: "readmit", ...read, holder });
+  return outcome.kind === "replied" && outcome.reply.kind === "admitted";
+}
+
+/** The last holder has ended, so it no longer waits for anything (unique.Q13). */
+function besideHolder(
+  { id: jobId, version }: Snapshot,
+  last: KeyHolder | null,
+  nowMs: number,
+): KeyHolder {
+  const { after: _, stage: _stage, ...holder }: KeyHolder = last ??
+    { jobId, dueAtMs: nowMs, untilMs: null, keptToMs: nowMs };
+  return { ...holder, undo: { jobId, version, atMs: nowMs } };
+}
+
+/** The job keeps its window while that lasts; otherwise it holds the key until it has finished. */
+function asHolder(job: Snapshot, last: KeyHolder | null, nowMs: number): KeyHolder {
+  const { id: jobId, version: retriedVersion } = job;
   const untilMs = last?.jobId === jobId && (last.untilMs ?? 0) > nowMs ? last.untilMs : null;
   const takesSignals = decodeJob(job).keySignals !== undefined ||
     last?.jobId === jobId && last.takesSignals; // (unique.Q9)
-  const holder = {
+  return {
     jobId,
     dueAtMs: nowMs,
     untilMs,
@@ -159,7 +191,4 @@ async function readmit(
     retriedVersion,
     ...(takesSignals && { takesSignals }),
   };
-  const outcome = await system.ref<UniqueKeyMessage, UniqueKeyReply>(UNIQUE_KEY_KIND, keeper)
-    .ask({ kind: "readmit", ...read, holder });
-  return outcome.kind === "replied" && outcome.reply.kind === "admitted";
 }

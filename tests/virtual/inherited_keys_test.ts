@@ -185,7 +185,7 @@ Deno.test("with ordered keys, children run within their parent's turn, and submi
 });
 
 Deno.test("a parent isn't blocked by its child when the queue is ordered later, but a child that is moved takes a place", async () => {
-  const { client, pass, orrery, count } = commandNode({
+  const { client, pass, world, count } = commandNode({
     leaf,
     async main(ctx) {
       await Promise.all([ctx.call("leaf", null, { delay: "1h" }), ctx.sleep("1m")]);
@@ -196,7 +196,9 @@ Deno.test("a parent isn't blocked by its child when the queue is ordered later, 
     await client.submit("main", null, { ...ACME, concurrencyKey: "beta" }),
   ];
   await pass("1s");
-  await orrery("queue shop --ordered true");
+  // The API refuses this while the queue has keyed jobs, but a node's settings can still do it.
+  const settings = await world.jobs.queue("shop");
+  await world.jobs.setQueue({ ...settings, perKey: { ...settings.perKey, ordered: true } });
   await client.submit("leaf", null, { ...ACME, concurrencyKey: "zeta", delay: "1d" });
   const { jobs: [moved] } = await client.jobs({ name: "leaf", concurrencyKey: "beta" });
   await client.job(moved!.id).update({ concurrencyKey: "zeta" });

@@ -30,7 +30,7 @@ const WHAT = "job body";
  * read as fields. Only annotations: d metadata · t trace context · c origin of the concurrency key ·
  * u unique key · o the delivery is its own · i inherited retry rules · p most postponements · n order of its call from SQL ·
  * w ordered keys of its callers · C its list [key, wait ms, size, most bytes, count], or false · k incarnation ·
- * q it keeps its place · V the variant of an item ·
+ * q it keeps its place · V the variant of an item · W it takes a place in its caller's key ·
  * F the handlers whose failures it follows · A it is an attached call · P it follows a priority. Not to be used again: M, T.
  */
 const KNOWN = new Set("nqprytszogkcxfedwlaviuhbmjLIODE_");
@@ -86,6 +86,7 @@ export function encodeBody(spec: JobSpec, createdAtMs: number): string {
     t: spec.traceContext,
     c: spec.keyOrigin,
     w: spec.callersTurns,
+    W: spec.retakesTurn && 1,
     u: spec.uniqueKey,
     o: spec.hasOwnDelivery && 1,
     i: retry.inherited,
@@ -161,6 +162,7 @@ export function decodeBody(text: string, createdAtMs: number): JobSpec {
     spec.keyOrigin = keyOrigin;
   }
   if (callersTurns.length > 0) spec.callersTurns = callersTurns;
+  if (annotations.number("W", 0) === 1) spec.retakesTurn = true;
   if (uniqueKey !== undefined) spec.uniqueKey = uniqueKey;
   if (callOrder !== undefined) spec.callOrder = callOrder;
   if (incarnation !== undefined) spec.incarnation = incarnation;

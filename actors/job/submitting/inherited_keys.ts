@@ -20,7 +20,8 @@ import { isItem } from "../collect/list.ts";
 import type { JobSpec } from "../spec.ts";
 import { type JobChange, type JobStep, withState } from "../step.ts";
 import { childrenOf } from "../waits/outbox.ts";
-import { holdsKey, turnOf, UNIQUE_TURN } from "../waits/winding_down.ts";
+import { holdsKey } from "../waits/winding_down.ts";
+import { orderedKeyOf, turnOf, uniqueTurnOf } from "./callers_turns.ts";
 import { isChildId } from "./child_ids.ts";
 import { relayJob, relayTaskOf } from "./relay.ts";
 
@@ -69,8 +70,8 @@ function withKeys(
   const keepsKeys = finishedAtMs === null || job.finishedAtMs !== null;
   const turns = [
     ...callersTurns,
-    ...keepsKeys && job.turn !== undefined ? [turnOf(parent)] : [],
-    ...keepsKeys && parent.uniqueKey !== undefined ? [UNIQUE_TURN] : [],
+    ...keepsKeys && job.turn !== undefined ? [turnOf(orderedKeyOf(parent))] : [],
+    ...keepsKeys && parent.uniqueKey !== undefined ? [uniqueTurnOf(parent.uniqueKey)] : [],
   ];
   const detached = new Set(childrenOf(waits).filter((one) => one.detached).map((one) => one.id));
   let warning: string | undefined;

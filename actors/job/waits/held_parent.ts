@@ -26,6 +26,7 @@ import {
   withLogLine,
   withState,
 } from "../step.ts";
+import { orderedKeyOf } from "../submitting/callers_turns.ts";
 import { largeInputChars } from "../value_limit.ts";
 import { attachedChildrenOf, type ChildNews, draftOfChildNews, hasLargeChild } from "./outbox.ts";
 import { isUndoing } from "./state.ts";
@@ -56,7 +57,7 @@ export function holdChildren(
   return withLogLine(
     step,
     `${new Date(context.nowMs).toISOString()} the undos wait for this job's turn in the order of ` +
-      `its key "${job.spec.concurrencyKey}"`,
+      `its key "${orderedKeyOf(job.spec).concurrencyKey}"`,
   );
 }
 

@@ -19,6 +19,7 @@ import { isBlockedBy } from "../blockers.ts";
 import { isCancelledByDeadline } from "../deadlines/cancel_time.ts";
 import { childIdIn, withFailedCalls } from "./failed_calls.ts";
 import { owesSignals } from "./key_signal_state.ts";
+import { uniqueKeyOf } from "../submitting/callers_turns.ts";
 import { isChildId, itemId } from "../submitting/child_ids.ts";
 import { draftOfEntry, type Outbox } from "../../outbox/outbox.ts";
 import { AT_ONCE } from "../../outbox/timing.ts";
@@ -149,8 +150,10 @@ export function withChildNews(
       const ended = { parent, end: endOf(id, job), place: job.place };
       news = { ...news, ended: isAtWork ? { ...ended, isWindingDown: true } : ended }; // (waits.W10)
     } else if (parent !== undefined && job.spec.callersTurns) news = { ...news, fill: parent };
-    const { uniqueKey, observer: key } = job.spec;
-    if (isWindingDown(before) && !isWindingDown(job) && uniqueKey !== undefined && key) {
+    const key = job.spec.observer;
+    if (
+      isWindingDown(before) && !isWindingDown(job) && key && uniqueKeyOf(job.spec) !== undefined
+    ) {
       news = { ...news, over: { jobId: id, key } };
     }
   } else if (job.run !== before.run && waits?.fromStep === undefined) {

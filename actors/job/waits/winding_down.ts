@@ -17,20 +17,12 @@
 import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
 import type { ActorId } from "../../../runtime/ids.ts";
 import type { JobMessage } from "../messages.ts";
-import type { JobSpec } from "../spec.ts";
 import type { JobState } from "../state.ts";
 import { type JobStep, unchanged, withState } from "../step.ts";
 import { isUndoing } from "./state.ts";
 
-/** Stands for a unique key in `JobSpec.callersTurns`. The entry of an ordered key has a space. */
-export const UNIQUE_TURN = "unique";
 /** How long after its end a job that is still winding down is checked again, ms (waits.WD3). */
 const RECHECK_AFTER_MS = 60_000;
-
-/** The entry of a job's ordered key in `JobSpec.callersTurns`. Names of queues have no spaces. */
-export function turnOf({ queue, concurrencyKey }: JobSpec): string {
-  return `${queue} ${concurrencyKey}`;
-}
 
 /** Tells whether the job has ended, and its undos, or children that a key waits for, have not. */
 export function isWindingDown(

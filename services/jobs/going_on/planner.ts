@@ -97,14 +97,19 @@ export class Planner {
   async of(subject: Subject): Promise<Plan | Unmet> {
     if (isPlainRetry(this.terms)) return await this.#ofRetry(subject);
     const plan = await this.ofChange(subject);
-    return "kind" in plan ? plan : await refusalOfMovedKey(this.standings, subject) ?? plan;
+    return "kind" in plan ? plan : await this.#keyRefusalOf(subject) ?? plan;
+  }
+
+  #keyRefusalOf(subject: Subject): Promise<Unmet | undefined> {
+    const { system, standings, terms } = this;
+    return refusalOfMovedKey({ system, standings }, subject, terms);
   }
 
   async #ofRetry(subject: Subject): Promise<Plan | Unmet> {
     const { ancestors, compensation, ...line } = await this.#lineOf(subject);
     const path = [subject, ...ancestors];
     const refusal = await this.#refusalOf(subject, ancestors) ?? compensation ??
-      await refusalOfMovedKey(this.standings, path.at(-1)!);
+      await this.#keyRefusalOf(path.at(-1)!);
     if (refusal !== undefined) return refusal;
     const [repairs, unrepaired]: [Stop[], Subject[]] = [[], []];
     for (const [at, one] of path.entries()) {

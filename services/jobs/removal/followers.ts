@@ -11,7 +11,7 @@ import { decodeUniqueKey, uniqueKeyId } from "../../../actors/unique/behaviour.t
 import { type ActorId, actorId } from "../../../runtime/ids.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { ifReadable } from "../../../runtime/unreadable.ts";
-import { uniqueHashOf } from "../submit/unique_ids.ts";
+import { heldHashOf } from "../submit/unique_ids.ts";
 
 /** The places of an ordered key that are looked at. A page of jobs can hold hundreds of keys. */
 const PLACES_MAX = 20;
@@ -37,7 +37,7 @@ export async function readNextOfUniqueKey(
   system: System,
   { id, job: { spec } }: { readonly id: ActorId; readonly job: JobState },
 ): Promise<ActorId | undefined> {
-  const hash = spec.observer && uniqueHashOf(id, spec);
+  const hash = spec.observer && heldHashOf(id, spec);
   const stored = hash ? await system.read(uniqueKeyId(hash)) : undefined;
   const holder = stored && ifReadable(() => decodeUniqueKey(stored).holder);
   return holder?.after === id ? actorId(holder.jobId) : undefined;

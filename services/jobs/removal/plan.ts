@@ -14,6 +14,7 @@
  */
 import { isBlockedBy } from "../../../actors/job/blockers.ts";
 import type { JobState } from "../../../actors/job/state.ts";
+import { uniqueKeyOf } from "../../../actors/job/submitting/callers_turns.ts";
 import { attachedChildrenOf } from "../../../actors/job/waits/outbox.ts";
 import { keyIdOf } from "../../../actors/order/turns.ts";
 import type { ActorId } from "../../../runtime/ids.ts";
@@ -181,8 +182,9 @@ export function keysOf(job: JobState): { held: string[]; awaited: string[] } {
   const [held, awaited]: [string[], string[]] = [[], []];
   const { spec, turn } = job;
   if (turn !== undefined) (isBlockedBy(job, "turn") ? awaited : held).push(keyIdOf(spec));
-  if (spec.uniqueKey) {
-    (isBlockedBy(job, "unique-key") ? awaited : held).push(`unique ${spec.uniqueKey}`);
+  const uniqueKey = uniqueKeyOf(spec);
+  if (uniqueKey) {
+    (isBlockedBy(job, "unique-key") ? awaited : held).push(`unique ${uniqueKey}`);
   }
   return { held, awaited };
 }

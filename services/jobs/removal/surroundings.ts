@@ -12,6 +12,7 @@ import { isMet, NODE } from "../../../actors/flow/upfront/nodes.ts";
 import { isBlockedBy } from "../../../actors/job/blockers.ts";
 import { ownJob } from "../../../actors/job/ownership.ts";
 import type { JobState } from "../../../actors/job/state.ts";
+import { uniqueKeyOf } from "../../../actors/job/submitting/callers_turns.ts";
 import { isChildId } from "../../../actors/job/submitting/child_ids.ts";
 import { mustPark } from "../../../actors/job/upfront.ts";
 import { attachedChildrenOf } from "../../../actors/job/waits/outbox.ts";
@@ -162,7 +163,7 @@ export class Surroundings {
   /** Tells whether another job waits for the unique key or the turn that this one has. */
   async hasFollowers({ job }: KnownJob): Promise<boolean> {
     const { spec } = job;
-    if (spec.uniqueKey && spec.observer && !isBlockedBy(job, "unique-key")) return true;
+    if (uniqueKeyOf(spec) && spec.observer && !isBlockedBy(job, "unique-key")) return true;
     const { places, hasMore } = await readPlacesBehind(this.system, job);
     return places.length > 0 || hasMore;
   }

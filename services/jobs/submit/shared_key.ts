@@ -8,7 +8,6 @@ import type { JobMessage, JobReply, OnBehalfOf } from "../../../actors/job/messa
 import { isOwn } from "../../../actors/job/ownership.ts";
 import type { JobSpec } from "../../../actors/job/spec.ts";
 import { owesSignals } from "../../../actors/job/waits/key_signal_state.ts";
-import { isWindingDown } from "../../../actors/job/waits/winding_down.ts";
 import type { Reserved } from "../../../actors/order/standing_driver.ts";
 import { keyIdOf } from "../../../actors/order/turns.ts";
 import {
@@ -21,13 +20,18 @@ import {
   type UniqueKeyMessage,
   type UniqueKeyReply,
 } from "../../../actors/unique/behaviour.ts";
-import { holds, type KeyHolder, RELEASED_UNTIL_MS } from "../../../actors/unique/dedup_rule.ts";
+import {
+  holds,
+  type KeyHolder,
+  RELEASED_UNTIL_MS,
+  retriedUndoOf,
+} from "../../../actors/unique/dedup_rule.ts";
 import type { AskOutcome } from "../../../runtime/actor/behaviour.ts";
 import type { Clock } from "../../../runtime/clock.ts";
 import { type ActorId, actorId } from "../../../runtime/ids.ts";
 import type { Snapshot } from "../../../runtime/snapshot.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
-import { isOfKey, sharedKeyHash } from "../../../actors/unique/names_driver.ts";
+import { isAtWork, isOfKey, sharedKeyHash } from "../../../actors/unique/names_driver.ts";
 import { passOnSignals } from "../../../actors/unique/successor_driver.ts";
 import { admitted } from "./room.ts";
 
@@ -51,6 +55,8 @@ export interface SharedKeyState {
   /** The job that has the key: the latest, or the one that this was to follow, if only that one is still at work. */
   readonly holder: KeyHolder | null;
   readonly job: Snapshot | null;
+  /** The retried undo that is at work under the key, or whose retry is under way. Only then has `holder` an `undo`. */
+  readonly undo?: Snapshot;
   /** When the key was reserved for a job that doesn't exist yet, ms. */
   readonly reservedAtMs?: number;
 }
@@ -58,7 +64,7 @@ export interface SharedKeyState {
 /** A key without a record. */
 export const NEW_KEY: SharedKeyState = {
   exists: false,
-  read: { instead: null, insteadRetried: null, insteadClaim: null },
+  read: { instead: null, insteadRetried: null, insteadClaim: null, insteadUndo: null },
   holder: null,
   job: null,
 };
@@ -85,10 +91,13 @@ export async function readSharedKey(
   stored: Promise<SharedKeyState> = storedKey(system, query),
 ): Promise<SharedKeyState | "busy"> {
   const key = await stored;
-  const { holder, job, reservedAtMs = -Infinity } = key;
+  const { holder, undo, job: latest, reservedAtMs = -Infinity } = key;
   if (Math.abs(clock.wallMs() - reservedAtMs) < RESERVATION_MS) return "busy";
-  if (job === null || job.version !== holder?.retriedVersion || !isOver(job)) return key;
-  if (Math.abs(clock.wallMs() - holder.dueAtMs) >= RETRY_WAIT_MS) {
+  if (holder === null) return key;
+  const job = undo ?? latest;
+  const { version, atMs } = holder.undo ?? { version: holder.retriedVersion, atMs: holder.dueAtMs };
+  if (job === null || job.version !== version || !isOver(job)) return key;
+  if (Math.abs(clock.wallMs() - atMs) >= RETRY_WAIT_MS) {
     // The job gets a new version, to which that retry doesn't apply (unique.Q7).
     await system.ref<JobMessage, JobReply>(JOB_KIND, job.id).ask({
       kind: "adopted",
@@ -100,6 +109,22 @@ export async function readSharedKey(
 
 /** The key as it is stored, even while a retry is under way. Changes nothing. */
 export async function storedKey(
+  system: Pick<ActorSystem, "read">,
+  query: KeyQuery,
+): Promise<SharedKeyState> {
+  const key = await storedHolder(system, query);
+  const jobId = key.holder && retriedUndoOf(key.holder);
+  if (!jobId) return key;
+  const { undo: noted, ...holder } = key.holder!;
+  const undo = isOver(key.job ?? undefined) ? await system.read(actorId(jobId)) : undefined;
+  if (undo === undefined || !isAtWork(undo) && undo.version !== noted?.version) {
+    return { ...key, holder };
+  }
+  const { version = 0, atMs = holder.dueAtMs } = noted ?? {};
+  return { ...key, holder: { ...holder, undo: { jobId, version, atMs } }, undo };
+}
+
+async function storedHolder(
   system: Pick<ActorSystem, "read">,
   { hash, onBehalfOf }: KeyQuery,
 ): Promise<SharedKeyState> {
@@ -119,7 +144,7 @@ export async function storedKey(
   // The signals that a job leaves are for the next one, even if it never started.
   if (holder.after !== undefined && isOver(job) && !(job && owesSignals(decodeJob(job)))) {
     const before = await readJob(holder.after);
-    if (before !== undefined && (!isOver(before) || isWindingDown(decodeJob(before)))) {
+    if (before !== undefined && isAtWork(before)) {
       const earlier = { ...holder, jobId: holder.after, untilMs: null };
       return { exists, read, holder: earlier, job: before, ...reserved };
     }

@@ -4,6 +4,8 @@
  * @module
  */
 import type { JobSpec } from "../../../actors/job/spec.ts";
+import { callersUniqueKey } from "../../../actors/job/submitting/callers_turns.ts";
+import { isUndoId } from "../../../actors/job/submitting/child_ids.ts";
 import { sharedKeyHash } from "../../../actors/unique/names_driver.ts";
 
 /** The hash of the key, and a name that a node has generated, or SQL. */
@@ -26,6 +28,12 @@ export function shownUniqueKey({ uniqueKey, namespaces }: JobSpec): string | nul
 export function uniqueHashOf(id: string, spec: JobSpec): string | undefined {
   if (spec.uniqueKey !== undefined) return sharedKeyHash({ mode: "unique", key: spec.uniqueKey });
   return spec.fingerprint === OWN_ID ? undefined : UNIQUE_JOB_ID.exec(id)?.[1];
+}
+
+/** The same for the key that the job holds when it is retried: an undo takes that of its caller (unique.Q13). */
+export function heldHashOf(id: string, spec: JobSpec): string | undefined {
+  const key = isUndoId(id) ? callersUniqueKey(spec) : undefined;
+  return key === undefined ? uniqueHashOf(id, spec) : sharedKeyHash({ mode: "unique", key });
 }
 
 /** The hash of the throttle that the id is named after. Only that key's record tells whether the job is its own. */
