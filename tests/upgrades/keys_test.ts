@@ -1,59 +1,19 @@
 /** Waits with `keylessSignals`, and delayed jobs with an inherited ordered key, between 0.10.0 and this version. */
 import assert from "node:assert/strict";
-import { pathToFileURL } from "node:url";
 import type { HandlerContext } from "../../mod.ts";
-import { makeWorld } from "../../node/test_node/test_node.ts";
-import { TimeKeeper } from "../../node/test_node/time_keeper.ts";
-import type { InstanceId } from "../../runtime/ids.ts";
-import { MemoryStore } from "../../runtime/store/memory.ts";
-import { createClient } from "../../sdk/typescript/client.ts";
-import { folderOfRelease, hasRelease } from "../support/previous_release.ts";
+import { hasRelease } from "../support/previous_release.ts";
+import { request } from "../support/signal_shop.ts";
+import { twoVersions } from "../support/two_versions.ts";
 
 const ignore = !await hasRelease("0.10.0");
 const ORDERED = { queues: { default: { perKey: { ordered: true, inherit: true } } } };
 const ACCOUNT = { concurrencyKey: "account-7" };
 const TENANT = { name: "account-7" };
 
-/** One store, and a node that `start` replaces without a shutdown. */
-async function setup(config: Record<string, unknown> = {}) {
-  const source = pathToFileURL(await folderOfRelease("0.10.0"));
-  const versions = {
-    old: {
-      ...await import(`${source}/node/test_node/test_node.ts`),
-      ...await import(`${source}/node/test_node/time_keeper.ts`),
-    },
-    new: { makeWorld, TimeKeeper },
-  };
-  let boots = 0;
-  // Each start moves the store's clock beyond the session of the node before.
-  const store = new MemoryStore({ wallMs: () => boots * 3_600_000 }, { shards: 1 });
-  let time: TimeKeeper | undefined;
-  const send: typeof fetch = (input, init) => time!.fetch(new Request(input, init));
-  return {
-    client: createClient({ url: "http://localhost", fetch: send }),
-    pass: (span: string) => time!.pass(span),
-    async post(path: string, body: object) {
-      const headers = { "content-type": "application/json" };
-      const init = { method: "POST", headers, body: JSON.stringify(body) };
-      const answer = await send(`http://localhost${path}`, init);
-      assert.equal(answer.status, 200);
-      return await answer.json();
-    },
-    async start(version: "old" | "new", handlers: readonly object[]) {
-      const { makeWorld, TimeKeeper } = versions[version];
-      const startMs = time?.nowMs ?? Date.parse("2027-01-10T12:00Z");
-      const boot = `boot-${++boots}` as InstanceId;
-      const world = makeWorld({ handlers, config, store, startMs, boot });
-      time = new TimeKeeper(world, { patienceMs: 20_000 });
-      await time!.pass("1s");
-    },
-  };
-}
-
 Deno.test("a loop that 0.10.0 left waiting goes on with keylessSignals, and after a rollback", {
   ignore,
 }, async () => {
-  const { client, pass, start } = await setup();
+  const { client, pass, start } = await twoVersions();
   const loop = (options: object) => [{
     name: "loop",
     async run(ctx: HandlerContext) {
@@ -82,7 +42,7 @@ Deno.test("a loop that 0.10.0 left waiting goes on with keylessSignals, and afte
 });
 
 Deno.test("a node of 0.10.0 accepts a worker's mark for keylessSignals", { ignore }, async () => {
-  const { client, start, post } = await setup();
+  const { client, start, post } = await twoVersions();
   await start("old", []);
   const job = await client.submit("far", null);
   const worker = { id: "w", handlers: [{ name: "far" }] };
@@ -102,7 +62,7 @@ for (const [first, second] of [["old", "new"], ["new", "old"], ["new", "new"]] a
       ignore,
     },
     async () => {
-      const { client, pass, post, start } = await setup(ORDERED);
+      const { client, pass, post, start } = await twoVersions(ORDERED);
       const ran: unknown[] = [];
       const handlers = [
         { name: "note", run: (_: unknown, payload: unknown) => void ran.push(payload) },
@@ -133,3 +93,27 @@ for (const [first, second] of [["old", "new"], ["new", "old"], ["new", "new"]] a
     },
   );
 }
+
+Deno.test("a wait that this version began and 0.10.0 awaited gets its key's signal", {
+  ignore,
+}, async () => {
+  const { client, pass, post, start } = await twoVersions();
+  const handlers = [{
+    name: "cart",
+    async run(ctx: HandlerContext) {
+      const first = await ctx.waitFor("add");
+      const next = ctx.waitFor("add", { name: "next" });
+      await ctx.sleep("1h");
+      return [first, await Promise.race([next, ctx.sleep("1d", { name: "limit" })])];
+    },
+  }];
+  await start("new", handlers);
+  const { id } = await post("/job", request("tea"), 202);
+  await pass("1m");
+  await start("old", handlers);
+  await pass("2h");
+  await start("new", handlers);
+  await post("/job", request("jam"), 202);
+  await pass("1m");
+  assert.deepEqual((await client.job(id).get()).result, ["tea", "jam"]);
+});

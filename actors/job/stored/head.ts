@@ -32,6 +32,7 @@ import { readWaits } from "../waits/state.ts";
 import { annotate, parseAnnotated } from "./annotations.ts";
 import { decodeError, encodeDetails, encodeError } from "./error.ts";
 import { corrupt } from "./fields.ts";
+import { unheardIn, withoutUnheard, withUnheard } from "./unheard.ts";
 import { readKeySignals } from "../waits/key_signal_state.ts";
 
 const WHAT = "job head";
@@ -67,7 +68,7 @@ const ENDS: readonly AttemptEnd[] = ["ok", "error", "timeout", "lost", "cancelle
  * G signals by its unique key (state.ts) · C the children that it has left at work [version, ids] ·
  * S its stream (stream/state.ts) · V version of its last event · K the place of its work [time, starts] ·
  * L and Q are taken, and not read · U its failure is handled · O the jobs of its onFailure ·
- * H its completion by hand (state.ts) · Y it runs without its parent ·
+ * H its completion by hand (state.ts) · Y it runs without its parent · X its unheard waits (unheard.ts) ·
  * Z it keeps its id · W it has old deadlines · I when its latest item came ·
  * D from when its sla.cancelAfter counts · E when the late items of its list expire.
  */
@@ -97,7 +98,7 @@ export function encodeHead(job: JobState): string {
   if (job.run !== undefined) head.g = job.run;
   if (job.purged) head.z = 1;
   if (job.submitted !== undefined) head.u = job.submitted;
-  if (job.waits !== undefined) head.y = job.waits;
+  if (job.waits !== undefined) head.y = withoutUnheard(job.waits);
   if (job.upfront !== undefined) head.F = job.upfront;
   if (job.tail !== undefined) head.T = [job.tail.lines, job.tail.storedChars];
   if (job.turn !== undefined) head.o = (job.turn.isHeld ? "-" : "") + job.turn.ticket;
@@ -137,6 +138,7 @@ function annotationsOf(job: JobState): Record<string, unknown> {
   if (job.setbacks !== undefined) notes.B = job.setbacks;
   if (job.recovered !== undefined) notes.N = job.recovered;
   if (job.cooldowns !== undefined) notes.q = job.cooldowns;
+  if (job.waits !== undefined) notes.X = unheardIn(job.waits);
   if (job.stream !== undefined) notes.S = job.stream;
   if (job.leftChildren) notes.C = [job.leftChildren.version, ...job.leftChildren.ids];
   if (job.keySignals !== undefined) notes.G = job.keySignals;
@@ -211,7 +213,9 @@ export function decodeHead(
   if (turn !== null) job.turn = decodeTurn(turn, annotations.number("o", null), createdAtMs);
   if (fields.number("z", 0) === 1) job.purged = true;
   if (fields.raw("u") !== undefined) job.submitted = fields.texts("u");
-  if (fields.raw("y") !== undefined) job.waits = readWaits(fields.raw("y"));
+  if (fields.raw("y") !== undefined) {
+    job.waits = withUnheard(readWaits(fields.raw("y")), annotations.list("X"));
+  }
   if (fields.raw("F") !== undefined) job.upfront = decodeUpfront(fields.raw("F"));
   if (fields.raw("T") !== undefined) job.tail = decodeTail(fields.list("T"));
   if (lastJoin !== null) job.lastJoin = lastJoin;

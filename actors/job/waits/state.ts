@@ -497,10 +497,8 @@ export function fanOutJournalsOf(
  * The open waits that the handler awaits. While a signal of the job's key lies ready for an unheard one, all unheard ones
  * are left out. So that signal stays in the mailbox (waits.KS7), and no later time or signal gets ahead of it (waits.W3).
  */
-export function awaitedOf({ open, mailbox, suspended }: JobWaits): readonly OpenWait[] {
+export function awaitedOf({ open, mailbox }: JobWaits): readonly OpenWait[] {
   const live = open.filter(({ dormant }) => !dormant);
-  // A suspended handler listens to something, but a node of the previous release leaves these marks as they were.
-  if (suspended && live.every(({ unheard }) => unheard)) return live;
   const withholds = live.some(({ unheard, signal }) =>
     unheard && mailbox.some(({ byKey, name }) => byKey && name === signal)
   );

@@ -13,7 +13,3 @@ Deno.test("a key's signal is withheld from an unheard wait (waits.KS7)", () => {
   assert.deepEqual(awaitedOf({ ...READY, open: [NEXT] }), []);
   assert.deepEqual(awaitedOf({ ...READY, open: [NEXT, NAP], suspended: true }), [NAP]);
 });
-
-Deno.test("a job that a node has suspended without clearing that mark gets its signal", () => {
-  assert.deepEqual(awaitedOf({ ...READY, open: [NEXT], suspended: true }), [NEXT]);
-});
