@@ -200,6 +200,7 @@ function readsOf(
   return [
     () => alerts.prepare(),
     ...host.firstReads(),
+    async () => await cluster?.readVersions(store),
     async () => {
       if (givenPeer(config.node) !== null) return;
       // The node before it may have run without a cluster, and so without limiters.

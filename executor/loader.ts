@@ -67,7 +67,7 @@ export class Loader {
       inlineAllowed: new Set(inlineAllowed),
       defaults: parts.options.handlerDefaults,
       workingDir,
-      checkSchedule: parts.env.checkSchedule,
+      checkSchedule: (handler) => parts.env.checkHandler?.(handler, () => this.#arrived()) ?? [],
     };
     const { clock, log } = parts.env;
     const warn = (warning: string) =>
@@ -141,7 +141,7 @@ export class Loader {
     return this.#inlineHooks.close();
   }
 
-  /** Puts files into use that were read late; several at the same time are one change. */
+  /** Puts files into use that were read late, or are no longer refused; several at the same time are one change. */
   #arrived(): void {
     if (this.#arriving) return;
     this.#arriving = true;

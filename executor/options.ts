@@ -2,7 +2,7 @@
  * Options: the settings and dependencies of an executor.
  * @module
  */
-import type { CheckSchedule } from "./catalog/catalog.ts";
+import type { Description } from "../handler/description.ts";
 import type { Clock } from "../runtime/clock.ts";
 import type { ReadSubmission } from "../actors/job/submitting/submit_call.ts";
 import type { CodeSpans } from "../handler/attempt/spans.ts";
@@ -81,6 +81,9 @@ export interface ExecutorEnv {
   readonly readSubmission?: ReadSubmission | undefined;
   /** Answers `ctx.submit` instead, and no job is submitted. For a trial replay. */
   readonly submit?: ReportsWithSubmit["submit"];
-  /** Absent: declared schedules are not checked. */
-  readonly checkSchedule?: CheckSchedule | undefined;
+  /** Absent: declared schedules and job options are not checked. */
+  readonly checkHandler?: CheckHandler | undefined;
 }
+
+/** Returns a handler's problems. When they are over without a change of its file, it calls `checkAgain`. */
+export type CheckHandler = (handler: Description, checkAgain: () => void) => readonly string[];

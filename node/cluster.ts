@@ -3,12 +3,13 @@
  * @module
  */
 import { type Channel, Nodes } from "../runtime/cluster/nodes_driver.ts";
-import { VersionGate } from "../services/versions/version_gate.ts";
+import { type NodeVersion, VersionGate } from "../services/versions/version_gate.ts";
 import { type Endpoint, formatEndpoint } from "../config/endpoint.ts";
 import { hasRole, slotsOf } from "../config/roles.ts";
 import type { Config } from "../config/schema.ts";
 import { Cluster } from "../runtime/cluster/cluster_driver.ts";
 import type { InstanceId, NodeName } from "../runtime/ids.ts";
+import type { Store } from "../runtime/store/port.ts";
 import { systemClock } from "../runtime/system/system_clock.ts";
 import type { Log } from "../runtime/telemetry/log.ts";
 import type { Transport } from "../runtime/transport/port.ts";
@@ -17,6 +18,7 @@ import { type CurveKeys, fingerprintOf, readKeys } from "../runtime/transport/zm
 import { openZmqTransport } from "../runtime/transport/zmq/driver.ts";
 import { VERSION } from "../runtime/version.ts";
 import { watchAddress } from "./joining/address_fault.ts";
+import { readMemberVersions } from "./joining/member_versions.ts";
 import type { NodeTraces } from "./traces/node_traces.ts";
 
 export interface NodeClusterOptions {
@@ -37,9 +39,12 @@ export class NodeCluster {
   readonly cluster: Cluster;
   readonly nodes: Nodes;
   /** Which features all nodes can read. */
-  readonly versions: VersionGate = new VersionGate(() => this.cluster.versions());
+  readonly versions: VersionGate = new VersionGate(() =>
+    this.cluster.versions() ?? this.#firstVersions
+  );
   readonly #drains: Channel<null, void>;
   readonly #transport: Transport;
+  #firstVersions: readonly NodeVersion[] | undefined;
 
   private constructor(
     transport: Transport,
@@ -101,6 +106,11 @@ export class NodeCluster {
     });
     const opened: NodeCluster = new NodeCluster(transport, keys, options);
     return opened;
+  }
+
+  /** Lets the gate answer before the node has joined, when it loads its handlers. Rejects as the store does. */
+  async readVersions(store: Store): Promise<void> {
+    this.#firstVersions = await readMemberVersions(store);
   }
 
   /** Starts draining another node; false when there is none of that name. Rejects with a `Fault`. */

@@ -50,7 +50,7 @@ export interface FoundModule {
 }
 
 /** What is wrong with a handler's schedule and its job options, if it has any. */
-export type CheckSchedule = (handler: Description) => readonly string[];
+type CheckSchedule = (handler: Description) => readonly string[];
 
 /** The operator's rules. */
 export interface CatalogRules {

@@ -70,7 +70,8 @@ import { SMALL_VALUE_BYTES_MAX, VALUE_BYTES_MAX } from "../../actors/job/value_l
 import { scheduleFields } from "./declared_payloads.ts";
 import { whyStandIn, whyValueTooLarge } from "./reported_values.ts";
 import { boundedError, cutText, errorSchema } from "./reported_error.ts";
-import { type Allows, NEEDS_UPGRADE } from "../../services/versions/version_gate.ts";
+import { whyTooEarly } from "../../services/versions/handler_options.ts";
+import type { Allows } from "../../services/versions/version_gate.ts";
 
 /** Bytes of a request: the largest value takes twice its size at most, and with its envelope it fits into a message between nodes. */
 export const WORK_BYTES_MAX = 7 * 1024 * 1024;
@@ -494,10 +495,9 @@ export class DeclarationReader {
     const worker = workerOf(checked.value.worker, { sent: sent as SentWorker, principal });
     const denied = denialOf(worker);
     if (denied !== null) return denied;
-    const early = !this.allows("onFailure") &&
-      worker.handlers.find(({ options }) => options?.onFailure !== undefined);
+    const early = worker.handlers.map((one) => whyTooEarly(one, this.allows)).find(Boolean);
     // The worker tries again, because the gate also closes for a moment when a node joins.
-    if (early) return new Problem("not-ready", `the onFailure of ${early.name} ${NEEDS_UPGRADE}`);
+    if (early) return new Problem("not-ready", early);
     if (this.#chars > REMEMBERED_CHARS_MAX) [this.#known, this.#chars] = [new Map(), 0];
     this.#known.set(text, { principal, worker });
     this.#chars += text.length;

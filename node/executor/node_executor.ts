@@ -11,14 +11,15 @@ import type { ExecutorOptions } from "../../executor/options.ts";
 import type { AttemptOrder } from "../../actors/job/attempt/attempt.ts";
 import type { RetryPolicy } from "../../actors/job/spec.ts";
 import type { Config } from "../../config/schema.ts";
-import { declarationProblems } from "../../gateway/schedules/declared_schedule.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { InstanceId } from "../../runtime/ids.ts";
 import type { Log } from "../../runtime/telemetry/log.ts";
+import type { VersionGate } from "../../services/versions/version_gate.ts";
 import type { NodeDeclarations } from "../declarations.ts";
 import type { Metrics } from "../metrics/metrics.ts";
 import type { MakeExecutor, NodeTraces } from "../traces/node_traces.ts";
 import { executorOptionsOf } from "./executor_options.ts";
+import { handlerCheckOf } from "./handler_check.ts";
 import { useHandlers } from "./handlers.ts";
 import { logMissingSecrets } from "./secrets.ts";
 import type { submissionsOf } from "./submissions.ts";
@@ -39,6 +40,7 @@ export interface NodeExecutorOptions {
   readonly replaceable: ExecutorOptions["replaceable"];
   readonly attempts: Attempts;
   readonly declarations: NodeDeclarations;
+  readonly versions: VersionGate;
   /** Retry rules of the loaded handlers, by name. */
   readonly retries: Map<string, RetryPolicy>;
 }
@@ -69,7 +71,7 @@ export function executorOf(
       vacancy,
       spans,
       readSubmission,
-      checkSchedule: declarationProblems,
+      checkHandler: handlerCheckOf(jobs.versions, clock),
     });
   const executor = traces?.attempts(reports, make) ?? make(reports);
   jobs.dispatcher.here.join(executor);

@@ -5,6 +5,8 @@
  * store. Each release empties the table, because no node from before the previous release can join.
  * @module
  */
+import { DECLARATION_KIND, decodeDeclaration } from "../../actors/declaration/behaviour.ts";
+import { standingOf } from "../../actors/declaration/declaration.ts";
 import { decodeFlow, FLOW_KIND, readFlowJob } from "../../actors/flow/codec.ts";
 import { isExhausted } from "../../actors/job/failure/hold.ts";
 import { decodeSchedule, SCHEDULE_KIND } from "../../actors/schedule/codec.ts";
@@ -12,7 +14,9 @@ import { jobsOf } from "../../actors/schedule/run/run.ts";
 import { decodeJob, JOB_KIND } from "../../actors/job/codec.ts";
 import type { JobSpec } from "../../actors/job/spec.ts";
 import { keepsSignals } from "../../actors/job/waits/key_signal_state.ts";
+import { CHILD_OUTBOX, type ChildNews } from "../../actors/job/waits/outbox.ts";
 import { hasKeptKeys } from "../../actors/job/waits/step_keys.ts";
+import { isTold } from "../../actors/outbox/outbox.ts";
 import { decodeWebhook, needsRound, WEBHOOK_KIND } from "../../actors/webhook/codec.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
 
@@ -36,7 +40,17 @@ function hasNewOption(job: Pick<JobSpec, "exhausted" | "idleTimeoutMs">): boolea
 
 export const FEATURES = {
   submitOrder: { title: "the order of submissions in the step reports of workers" },
-  onFailure: { title: "handlers with onFailure" },
+  handlerOptions: {
+    title: "handlers with onFailure, retry.exhausted or idleTimeout",
+    stored: {
+      kind: DECLARATION_KIND,
+      preventsRollback(snapshot) {
+        const { options } = standingOf(decodeDeclaration(snapshot), []);
+        return (options?.onFailure ?? options?.holds) !== undefined;
+      },
+      advice: "deploy these handlers without those options, unless they are gone for good",
+    },
+  },
   handledChildren: { title: "failed children that are left out of the inbox and of alerts" },
   completion: { title: "completing a job by hand" },
   exhausted: {
@@ -106,6 +120,16 @@ export const FEATURES = {
       kind: JOB_KIND,
       preventsRollback: (snapshot) => hasKeptKeys(decodeJob(snapshot)),
       advice: "let these jobs complete, or purge them",
+    },
+  },
+  followUps: {
+    title: "repairs whose ancestors or flow may have yet to go on",
+    stored: {
+      kind: CHILD_OUTBOX.kind,
+      preventsRollback: (snapshot) =>
+        !isTold(CHILD_OUTBOX, snapshot) &&
+        (JSON.parse(snapshot.body) as ChildNews).followUp !== undefined,
+      advice: "wait a minute for these repairs",
     },
   },
   webhookRounds: {

@@ -1,7 +1,7 @@
 /**
  * VersionGate: tells whether every node of the cluster knows a feature of the release in development.
  *
- * The gate is closed until a starting node has read the sessions, which it does before it takes shards. It is always
+ * The gate is closed until a starting node has read the sessions, which it does before it loads handlers. It is always
  * open on a node that is alone.
  * @module
  */
