@@ -257,6 +257,7 @@ export class InlineRunner {
       steps,
       begun: attempt.order.begun,
       stepKeys: attempt.order.stepKeys,
+      otherStepsKey: attempt.order.otherStepsKey,
       restoresStatus: attempt.order.restoresStatus,
       initialStatus: attempt.order.initialStatus,
       concurrencyKey: attempt.order.concurrencyKey,

@@ -31,7 +31,7 @@ import { type AssignedWorker, type JobState, lateFromMs, type RunningAttempt } f
 import { staleStatusOf } from "./status.ts";
 import { firstRunOf, summaryOf } from "./waits/state.ts";
 import { isInStepBackoff } from "./waits/step_backoff.ts";
-import { jobKeyOf, keyPrefixOf, roundOf, stepKeysOf } from "./waits/step_keys.ts";
+import { jobKeyOf, keyPrefixOf, roundOf, stepKeysOf, textOf } from "./waits/step_keys.ts";
 import { largeInputChars } from "./value_limit.ts";
 import { traceparentOf } from "./job_trace.ts";
 
@@ -193,6 +193,7 @@ export function orderOf(
   order.waitSummary = summaryOf(waits);
   if (waits.checkpointFinal) order.checkpointFinal = true;
   if (waits.stepKeys) order.stepKeys = stepKeysOf(keyPrefix, waits.stepKeys);
+  if (waits.otherStepsKey) order.otherStepsKey = textOf(keyPrefix, waits.otherStepsKey);
   return order;
 }
 

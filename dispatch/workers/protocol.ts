@@ -91,6 +91,7 @@ export interface HandedAttempt {
   readonly concurrencyKey?: string | undefined;
   readonly begun?: AttemptOrder["begun"];
   readonly stepKeys?: AttemptOrder["stepKeys"];
+  readonly otherStepsKey?: string | undefined;
   readonly restoresStatus?: true | undefined;
   readonly initialStatus?: string | undefined;
   /** Steps may be too large for a message between nodes, so the node that answers the poll reads them. */
@@ -141,6 +142,7 @@ export function handedAttemptOf(order: AttemptOrder, { token, queue, handler, ha
     concurrencyKey: order.concurrencyKey,
     begun: order.begun,
     stepKeys: order.stepKeys,
+    otherStepsKey: order.otherStepsKey,
     restoresStatus: order.restoresStatus,
     initialStatus: order.initialStatus,
     hasSteps: hasHistory || undefined,

@@ -127,6 +127,7 @@ export function wireOrderOf(
     steps: [...order.steps],
     begun: order.begun,
     stepKeys: order.stepKeys,
+    otherStepsKey: order.otherStepsKey,
     restoresStatus: order.restoresStatus,
     initialStatus: order.initialStatus,
     waits: order.waits,

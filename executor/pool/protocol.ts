@@ -79,6 +79,7 @@ export interface WireOrder extends TimeLimits {
   readonly historyChars?: number | undefined;
   readonly begun?: AttemptOrder["begun"];
   readonly stepKeys?: AttemptOrder["stepKeys"];
+  readonly otherStepsKey?: string | undefined;
   readonly restoresStatus?: true | undefined;
   readonly initialStatus?: string | undefined;
   readonly concurrencyKey?: string | undefined;

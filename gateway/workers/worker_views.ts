@@ -77,6 +77,7 @@ export const workAnswerSchema = z.object({
     steps: z.array(stepSchema).optional(),
     begun: z.array(z.object(useShape)).optional(),
     stepKeys: z.array(z.object({ ...useShape, idempotencyKey: z.string() })).optional(),
+    otherStepsKey: z.string().optional(),
     takesSubmitOrder: z.literal(true).optional().meta({
       description: "Every node accepts `submitOrder` in `step` reports.",
     }),

@@ -380,10 +380,10 @@ export class Attempt implements StepHost, CheckpointHost {
   currentStep(): CurrentStep {
     const { scope } = this.steps;
     if (scope === undefined) throw new TypeError("ctx.currentStep: call it inside a step");
-    const { jobId, idempotencyKey = jobId, waits, stepKeys = [] } = this.#facts;
+    const { jobId, idempotencyKey = jobId, waits, stepKeys = [], otherStepsKey } = this.#facts;
     const { sink, signal, bigint } = this.#parts;
     this.#currentSteps ??= new CurrentSteps(waits?.cursors ?? [], {
-      idempotencyKey,
+      idempotencyKey: otherStepsKey ?? idempotencyKey,
       stepKeys,
       sha256: this.#parts.sha256 ?? sha256,
       signal,

@@ -42,6 +42,7 @@ export interface AttemptFacts {
   readonly steps: Iterable<KeptStep>;
   readonly begun?: readonly StepUse[] | undefined;
   readonly stepKeys?: readonly StepKey[] | undefined;
+  readonly otherStepsKey?: string | undefined;
   readonly restoresStatus?: true | undefined;
   readonly initialStatus?: string | undefined;
   readonly waits?: StoredWaits | undefined;

@@ -23,7 +23,7 @@ import { StepRefusedError } from "./options.ts";
 import type { StepScope } from "./scope.ts";
 
 export interface CurrentStepParts {
-  /** The job's. */
+  /** For the steps that `stepKeys` doesn't list. */
   readonly idempotencyKey: string;
   readonly stepKeys: readonly StepKey[];
   readonly signal: () => AbortSignal;

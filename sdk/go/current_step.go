@@ -1,6 +1,7 @@
 package orrery
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -40,7 +41,7 @@ func (a *assignment) keyBehind(key stepKey) string {
 			return kept.IdempotencyKey
 		}
 	}
-	return a.IdempotencyKey
+	return cmp.Or(a.OtherStepsKey, a.IdempotencyKey)
 }
 
 // Cursor reads the value that the step has last saved into a pointer, and leaves that as it is if there

@@ -79,6 +79,7 @@ type assignment struct {
 	CreatedAtMs      int64             `json:"createdAtMs"` // 0: ScheduledForMs
 	Begun            []stepUse         `json:"begun"`       // in an earlier attempt; some may be stored since
 	StepKeys         []keptKey         `json:"stepKeys"`
+	OtherStepsKey    string            `json:"otherStepsKey"`
 	TakesSubmitOrder bool              `json:"takesSubmitOrder"`
 	RestoresStatus   bool              `json:"restoresStatus"`
 	InitialStatus    string            `json:"initialStatus"`

@@ -154,6 +154,8 @@ export interface AttemptOrder {
   /** The steps of which an earlier attempt has last reported a try that it hadn't stored. Some may be stored since. */
   readonly begun?: readonly StepUse[] | undefined;
   readonly stepKeys?: readonly StepKey[] | undefined;
+  /** In place of `idempotencyKey`, for the steps that are not listed there. */
+  readonly otherStepsKey?: string | undefined;
   /** From the job: a rerun has cleared its status, or an attempt that broke off has left it. `retry`: it was never rerun. */
   readonly staleStatus?: "rerun" | "retry";
   /** From the dispatcher: so the replay sets the status again when it has caught up. */

@@ -16,7 +16,7 @@ import type { StepUse } from "../attempt/step_starts.ts";
 import { isMarker, isToRerun, waitId } from "../attempt/waits.ts";
 import type { JobState } from "../state.ts";
 import { type EndedWait, type KeptCalls, type KeptKeys, NO_WAITS, type OpenWait } from "./state.ts";
-import { jobKeyOf, keyPrefixOf, presentKeysOf, useKeyOf } from "./step_keys.ts";
+import { jobKeyOf, keyPrefixOf, otherStepsKeyOf, presentKeysOf, useKeyOf } from "./step_keys.ts";
 
 export interface Histories extends Pick<ActorSystem, "journal"> {
   /** Undefined if there is no such job. */
@@ -58,14 +58,16 @@ export async function readKeptKeys(system: Histories, id: ActorId): Promise<Kept
   const { done, inDoubt } = stepsOf(history);
   const prefix = keyPrefixOf(id, job);
   const keepsOwn = !job.waits?.undos?.some(({ state }) => state === "completed");
+  const other = keepsOwn ? job.waits?.otherStepsKey : otherStepsKeyOf(job);
   const steps = [
     ...presentKeysOf(job, inDoubt).map((key) => ({ ...key, prefix: key.prefix ?? prefix })),
-    ...keepsOwn ? done.map((use) => ({ ...use, suffix: "" })) : [],
+    ...keepsOwn || other ? done.map((use) => ({ ...use, suffix: "" })) : [],
   ];
   const calls = await readKeptCalls(system, history, () => true);
   return {
     ...(keepsOwn && { job: jobKeyOf(id, job) }),
     ...(steps.length > 0 && { steps }),
+    ...(other && { otherSteps: { ...other, prefix: other.prefix ?? prefix } }),
     ...(Object.keys(calls).length > 0 && { calls }),
   };
 }

@@ -267,18 +267,22 @@ export interface UndoneHistory {
   readonly calls?: KeptCalls | undefined;
 }
 
-/** A step whose idempotency key follows from the job's id and this suffix (step_keys.ts). */
-export interface KeySuffix extends StepUse {
+/** An idempotency key that follows from the job's id and this suffix (step_keys.ts). */
+export interface Key {
   readonly suffix: string;
   /** In place of the job's id, if the key is that of an earlier child. */
   readonly prefix?: string | undefined;
 }
+
+/** A step with its own key. */
+export interface KeySuffix extends StepUse, Key {}
 
 /** The idempotency keys that a child passes on to the one that replaces it (waits.K2). */
 export interface KeptKeys {
   /** Absent: it has run undos. */
   readonly job?: string | undefined;
   readonly steps?: readonly KeySuffix[];
+  readonly otherSteps?: Key;
   readonly calls?: KeptCalls;
 }
 
@@ -341,6 +345,8 @@ export interface JobWaits {
   /** If that was a rerun: the children from before it that stay, as in {@link OpenWait.child}. */
   readonly sparedChildren?: readonly ActorId[] | undefined;
   readonly stepKeys?: readonly KeySuffix[] | undefined;
+  /** For the steps that are not listed there (waits.K3). Absent: the job's own. */
+  readonly otherStepsKey?: Key | undefined;
   /** The idempotency key of the child that it replaces. It has that until it is retried after undos. */
   readonly keptKey?: string | undefined;
   /** For the children of its calls that have begun again, or will. */

@@ -24,7 +24,7 @@ import { briefError } from "../attempt/error.ts";
 import { isToRerun, type RerunTry, type StepTry, waitId } from "../attempt/waits.ts";
 import type { StepUse } from "../attempt/step_starts.ts";
 import { causesOf } from "./failed_calls.ts";
-import { presentKeysOf, useKeyOf } from "./step_keys.ts";
+import { otherStepsKeyOf, presentKeysOf, roundOf, useKeyOf } from "./step_keys.ts";
 import { draftsOfJob } from "../../deadline/job_drafts.ts";
 import type { JobMessage } from "../messages.ts";
 import { type JobState, LOG_STREAM } from "../state.ts";
@@ -243,7 +243,13 @@ export function afterUndo(job: JobState, nowMs: number): JobPatch {
     ...rerun,
     ...undoneStepsOf(waits).map((step): RerunTry => isStored(step) ? step : [...step, nowMs]),
   ];
-  const stepKeys = presentKeysOf(job, stepsInDoubt(job, ofPresentSteps(undos)));
+  const { renewed, inDoubt } = stepsAfterUndos(job, ofPresentSteps(undos));
+  const otherStepsKey = otherStepsKeyOf(job);
+  const suffix = `#${roundOf({ ...job, waits: { ...waits, undoRounds: undoRounds + 1 } })}`;
+  const stepKeys = [
+    ...presentKeysOf(job, inDoubt),
+    ...otherStepsKey ? renewed.map(({ name, turn }) => ({ name, turn, suffix })) : [],
+  ];
   return {
     checkpoint: "null",
     checkpointNote: undefined,
@@ -256,6 +262,7 @@ export function afterUndo(job: JobState, nowMs: number): JobPatch {
       redoneAtMs: nowMs,
       sparedChildren: undefined,
       stepKeys: stepKeys.length === 0 ? undefined : stepKeys,
+      otherStepsKey,
       keptCalls: undone?.calls ?? waits.keptCalls,
       undos: undefined,
       undone: undefined,
@@ -280,14 +287,20 @@ function ofPresentSteps(undos: readonly StepUndo[]): StepUndo[] {
   return undos.filter(({ outcome, superseded }) => outcome === undefined && !superseded);
 }
 
-/** The steps that may have taken effect without completing, and that nothing has undone (waits.K1). */
-function stepsInDoubt({ waits, begun = [] }: JobState, undos: readonly StepUndo[]): StepUse[] {
+/** The steps that were undone, and the others that may have taken effect without completing (waits.K1). */
+function stepsAfterUndos(
+  { waits, begun = [] }: JobState,
+  undos: readonly StepUndo[],
+): Record<"renewed" | "inDoubt", StepUse[]> {
   const { rerun = [], cursors = [], stepKeys = [], undone } = waits!;
   const { steps = [], failed = [] } = undone ?? {};
   const useOf = ([name, turn]: RerunTry): StepUse => ({ name, turn });
-  const renewed = new Set(steps.map(useOf).map(useKeyOf));
+  const renewed = new Map(steps.map(useOf).map((use) => [useKeyOf(use), use]));
   for (const use of failed) renewed.delete(useKeyOf(use));
-  for (const use of undos) renewed.add(useKeyOf(use));
-  return [...failed, ...begun, ...cursors, ...stepKeys, ...rerun.map(useOf)]
-    .filter((use) => !renewed.has(useKeyOf(use)));
+  for (const use of undos) renewed.set(useKeyOf(use), use);
+  const known = [...failed, ...begun, ...cursors, ...stepKeys, ...rerun.map(useOf)];
+  return {
+    renewed: [...renewed.values()],
+    inDoubt: known.filter((use) => !renewed.has(useKeyOf(use))),
+  };
 }

@@ -27,6 +27,7 @@ export function orderOf(attempt: Attempt): AttemptOrder {
     steps: attempt.steps?.map(keptStepOf) ?? [],
     begun: attempt.begun,
     stepKeys: attempt.stepKeys,
+    otherStepsKey: attempt.otherStepsKey,
     restoresStatus: attempt.restoresStatus,
     initialStatus: attempt.initialStatus,
     waits: attempt.waits,

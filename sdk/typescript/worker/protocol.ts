@@ -77,6 +77,7 @@ export interface Attempt {
   readonly steps?: readonly Step[];
   readonly begun?: readonly StepUse[];
   readonly stepKeys?: readonly StepKey[];
+  readonly otherStepsKey?: string;
   readonly takesSubmitOrder?: true;
   readonly restoresStatus?: true | undefined;
   readonly initialStatus?: string | undefined;

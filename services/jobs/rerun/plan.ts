@@ -36,7 +36,7 @@ import {
   type Signal,
   type StepUndo,
 } from "../../../actors/job/waits/state.ts";
-import { presentKeysOf, useKeyOf } from "../../../actors/job/waits/step_keys.ts";
+import { otherStepsKeyOf, presentKeysOf, useKeyOf } from "../../../actors/job/waits/step_keys.ts";
 import { isReplacedChild, titleOf } from "../../../actors/job/waits/undo.ts";
 import { utf8Bytes } from "../../../runtime/json/text.ts";
 import { JOURNAL_LINES_MAX } from "../../../runtime/limits.ts";
@@ -142,6 +142,7 @@ export function planOf(history: CutHistory, rerun: RerunRecord): Plan {
     ...(wasUndone && {
       undoRounds: (before.undoRounds ?? 0) + 1,
       redoneAtMs: rerun.atMs,
+      otherStepsKey: otherStepsKeyOf(job),
       sparedChildren: orAbsent(
         [...outcomes, ...open].flatMap(({ child, sinceMs }) =>
           child === undefined || isReplacedChild(before, child, sinceMs) ? [] : child
@@ -303,15 +304,24 @@ function readyUndosOf(history: CutHistory, numbers: ReadonlyMap<number, number>)
 
 /** (waits.K1) The keys that stay are listed too, because the job's own may change, now or after later undos. */
 function stepKeysOf(history: CutHistory): KeySuffix[] {
-  const { job, cut: { keptSteps, discardedSteps } } = history;
+  const { job, undos, cut: { keptSteps, discardedSteps } } = history;
   const isDone = (step: Entry) => hasTakenEffect(step, history);
   const known = new Set([...keptSteps, ...discardedSteps].map(useKeyOf));
+  // An attempt may have broken off between a step's undo and its result.
+  const unstored = undos.filter((undo) =>
+    undo.state === "completed" && isOfStep(undo) && !known.has(useKeyOf(undo))
+  );
+  for (const use of unstored) known.add(useKeyOf(use));
   const unreached = job.waits?.stepKeys?.filter((use) => !known.has(useKeyOf(use))) ?? [];
   const unfinished = [...keptSteps, ...discardedSteps].filter((step) => !isDone(step));
   const suffix = `#${nextRunOf(job)}`;
   return [
     ...presentKeysOf(job, [...unreached, ...unfinished]),
-    ...discardedSteps.filter(isDone).map(({ name, turn }) => ({ name, turn, suffix })),
+    ...[...discardedSteps.filter(isDone), ...unstored].map(({ name, turn }) => ({
+      name,
+      turn,
+      suffix,
+    })),
   ];
 }
 

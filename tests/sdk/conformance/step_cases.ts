@@ -183,20 +183,11 @@ export const STEP_CASES: Record<string, (scene: Scene) => Promise<void>> = {
     assert.ok(isWithEnd || byHeartbeat, `${last}`);
   },
 
-  async "attempt: stepKeys keeps the idempotency key of the steps that it names"(scene) {
-    await watchedWorker(scene, {
-      stepKeys: [{ name: "kept [key 7]", turn: 1, idempotencyKey: "earlier" }],
-    });
-    const id = await scene.script([{ ...step("kept", CURRENT), key: "7" }, step("other", CURRENT)]);
-    const of = (key: string, name: string) => [{
-      cursor: null,
-      idempotencyKey: createHash("sha256").update(`${key}\n1\n${name}`).digest("hex").slice(0, 32),
-    }];
-    assert.deepEqual((await scene.ends(id)).result, [
-      of("earlier", "kept [key 7]"),
-      of(id, "other"),
-    ]);
-  },
+  "attempt: stepKeys keeps the idempotency key of the steps that it names": (scene) =>
+    hasStepKeys(scene, {}),
+
+  "attempt: otherStepsKey keeps the idempotency key of the other steps": (scene) =>
+    hasStepKeys(scene, { otherStepsKey: "first" }),
 
   async "attempt: neither a replay nor a retry sets the status back"(scene) {
     const balancer = await watchedWorker(scene);
@@ -285,3 +276,19 @@ export const STEP_CASES: Record<string, (scene: Scene) => Promise<void>> = {
     assert.deepEqual((await scene.ends(id)).result, [keys.map((body) => ({ body }))]);
   },
 };
+
+async function hasStepKeys(scene: Scene, fields: { readonly otherStepsKey?: string }) {
+  await watchedWorker(scene, {
+    stepKeys: [{ name: "kept [key 7]", turn: 1, idempotencyKey: "earlier" }],
+    ...fields,
+  });
+  const id = await scene.script([{ ...step("kept", CURRENT), key: "7" }, step("other", CURRENT)]);
+  const of = (key: string, name: string) => [{
+    cursor: null,
+    idempotencyKey: createHash("sha256").update(`${key}\n1\n${name}`).digest("hex").slice(0, 32),
+  }];
+  assert.deepEqual((await scene.ends(id)).result, [
+    of("earlier", "kept [key 7]"),
+    of(fields.otherStepsKey ?? id, "other"),
+  ]);
+}

@@ -35,9 +35,11 @@ class _BaseCurrentStep:
         """The same in every try of this step, and another for every other step."""
         data, name, turn = self._attempt.data, self._step.name, self._step.turn
         own = (
-            one for one in data.get("stepKeys", ()) if (one["name"], one["turn"]) == (name, turn)
+            one["idempotencyKey"]
+            for one in data.get("stepKeys", ())
+            if (one["name"], one["turn"]) == (name, turn)
         )
-        parts = [next(own, data)["idempotencyKey"], str(turn), name]
+        parts = [next(own, data.get("otherStepsKey", data["idempotencyKey"])), str(turn), name]
         return hashlib.sha256("\n".join(parts).encode(errors="surrogatepass")).hexdigest()[:32]
 
     @property
