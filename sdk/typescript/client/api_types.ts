@@ -5190,6 +5190,7 @@ export interface components {
                     readonly turn: number;
                     readonly idempotencyKey: string;
                 }[];
+                readonly otherStepsKey?: string;
                 /**
                  * @description Every node accepts `submitOrder` in `step` reports.
                  * @constant
@@ -5915,6 +5916,7 @@ export interface components {
                     readonly turn: number;
                     readonly idempotencyKey: string;
                 }[];
+                readonly otherStepsKey?: string;
                 /**
                  * @description Every node accepts `submitOrder` in `step` reports.
                  * @constant
