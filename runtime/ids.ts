@@ -95,13 +95,6 @@ function shardOfHash(hash: number, shards: number): ShardId {
     : (bits >>> 0) % shards | 0) as ShardId;
 }
 
-/** The time with which an id of `IdMaker` or of our clients begins, ms. */
-export function timeOfId(id: string): number {
-  let ms = 0;
-  for (let at = 0; at < TIME_CHARS; at++) ms = 32 * ms + CROCKFORD.indexOf(id[at]!);
-  return ms;
-}
-
 /** One of so many shards. */
 export interface ShardChoice {
   readonly shard: number;

@@ -8,8 +8,7 @@ import (
 	"fmt"
 	"net/http"
 	"reflect"
-	"regexp"
-	"strings"
+	"time"
 )
 
 // JobRequest is a job to submit. [JobType.Request] makes one with a checked payload type.
@@ -40,11 +39,6 @@ func (j JobRequest) MarshalJSON() ([]byte, error) {
 	return text, nil
 }
 
-// The IdempotencyKey of an error is this prefix and the id that was generated.
-const idAsKeyPrefix = "orrery-job-"
-
-var idAsKey = regexp.MustCompile(`^` + idAsKeyPrefix + `[0-9a-hjkmnp-tv-z]{26}$`)
-
 func (c *Client) submit(ctx context.Context, job JobRequest) (Accepted, error) {
 	return c.submitAfter(ctx, job, nil)
 }
@@ -52,13 +46,14 @@ func (c *Client) submit(ctx context.Context, job JobRequest) (Accepted, error) {
 // submitAfter goes on from the first attempt, or makes that too if it is nil.
 func (c *Client) submitAfter(ctx context.Context, job JobRequest, first *firstAttempt) (Accepted, error) {
 	// A job whose id the client chose can't be made twice, and costs the store less than one with a key.
-	key, generated := job.Options.IdempotencyKey, ""
-	if job.Options.ID == "" && !job.Options.sharesKey() && (key == "" || idAsKey.MatchString(key)) {
-		generated = strings.TrimPrefix(key, idAsKeyPrefix)
-		if generated == "" {
+	key, generated, age := job.Options.IdempotencyKey, "", retryAge{}
+	if job.Options.ID == "" && !job.Options.sharesKey() {
+		if key == "" {
 			generated = newJobID()
+		} else if generated, age = readKeyOfError(key); generated != "" {
+			key = ""
 		}
-		job.Options.ID, key = generated, ""
+		job.Options.ID = generated
 	}
 	isSignal := job.Options.sendsSignal()
 	if isSignal && key == "" {
@@ -79,7 +74,7 @@ func (c *Client) submitAfter(ctx context.Context, job JobRequest, first *firstAt
 	var accepted Accepted
 	res, err := c.send(ctx, request{
 		method: http.MethodPost, path: "/job", body: body, first: first, batchToken: batchToken,
-		idempotencyKey: key, minimal: true, repeatable: options.isRepeatable(), retryAges: []*retryAge{{}},
+		idempotencyKey: key, minimal: true, repeatable: options.isRepeatable(), retryAges: []*retryAge{&age},
 		// A token stops a late first try for ten minutes only, and the key may be free again.
 		harmfulLate: hasOnlyKey,
 	}, &accepted)
@@ -87,14 +82,16 @@ func (c *Client) submitAfter(ctx context.Context, job JobRequest, first *firstAt
 		if options.IdempotencyKey == "" {
 			return Accepted{ID: generated}, nil
 		}
-		// A key that may only write can't compare, and nobody else knows a generated id.
-		if err = c.checkSame(ctx, generated, job, err); err == nil || statusOf(err) == http.StatusForbidden {
+		// Nobody else knows a generated id. A key that may only write can't compare, and the job may be purged.
+		err = c.checkSame(ctx, generated, job, err)
+		if status := statusOf(err); err == nil || status == http.StatusForbidden || status == http.StatusNotFound {
 			return Accepted{ID: generated}, nil
 		}
+		age.start(time.Now())
 		res.inDoubt = false
 	}
 	if unknown, ok := errors.AsType[*UnknownOutcomeError](err); ok && generated != "" && !isFinal(err) {
-		unknown.IdempotencyKey = idAsKeyPrefix + generated
+		unknown.IdempotencyKey = keyOfError(generated, age)
 	}
 	if res.inDoubt && isOwnConflict(err) && !isSignal {
 		conflict := asError[*RefusedError](err)

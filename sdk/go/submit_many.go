@@ -23,8 +23,8 @@ const (
 type Outcome struct {
 	Accepted
 
-	// Err is nil if the job was accepted. After an [UnknownOutcomeError], submit the job again with
-	// this ID, or a signal with that error's IdempotencyKey. After any other error, it wasn't accepted.
+	// Err is nil if the job was accepted. After an [UnknownOutcomeError], call Submit with that error's
+	// IdempotencyKey, or with your own ID. After any other error, it wasn't accepted.
 	Err error
 }
 
@@ -101,6 +101,12 @@ func (c *Client) submitChunk(ctx context.Context, chunk []*bulkItem) {
 	}
 	for _, item := range chunk {
 		item.outcome.Err = c.settle(ctx, item)
+		unknown := asError[*UnknownOutcomeError](item.outcome.Err)
+		if unknown != nil && item.job.Options.ID == "" && !isFinal(unknown) {
+			// The jobs of a request can share its error.
+			key := keyOfError(item.outcome.ID, item.retryAge)
+			item.outcome.Err = &UnknownOutcomeError{IdempotencyKey: key, Err: unknown.Err}
+		}
 	}
 }
 
@@ -175,6 +181,8 @@ func (c *Client) settle(ctx context.Context, item *bulkItem) error {
 	return &UnknownOutcomeError{Err: withoutRefusal(err)}
 }
 
+const idDigits = "0123456789abcdefghjkmnpqrstvwxyz"
+
 var lastJobID struct {
 	sync.Mutex
 	order uint64 // milliseconds since 1970, and a counter in the low 15 bits
@@ -194,7 +202,7 @@ func newJobID() string {
 		order /= 32
 	}
 	for i, digit := range id {
-		id[i] = "0123456789abcdefghjkmnpqrstvwxyz"[digit%32]
+		id[i] = idDigits[digit%32]
 	}
 	return string(id[:])
 }

@@ -59,6 +59,7 @@ import type {
 import { type CallOptions, JobHandle } from "./client/job_handle.ts";
 import { newJobId } from "./client/job_ids.ts";
 import { writeJob } from "./client/json_text.ts";
+import { keyOfError } from "./client/error_keys.ts";
 import { keyForSignal } from "./client/random_key.ts";
 import type { JobFilter, QueryOf } from "./client/requests.ts";
 import { type FirstAttempt, SerialBatches } from "./client/serial_batches.ts";
@@ -180,8 +181,8 @@ const CLIENT_OPTIONS: Readonly<Record<keyof ClientOptions, true>> = {
 
 /**
  * What became of one of many submissions. `exists`: another job of yours has its id; `refused`: also when others have
- * it. `unknown`: it may have been accepted; submit it again with this `id`, which is null if it shares a key and
- * has none. A signal has the `idempotencyKey` with which to submit it again.
+ * it. `unknown`: it may have been accepted; pass its `idempotencyKey` to `submit`, or submit it again with your own
+ * `id`. That is null if it shares a key and has none.
  */
 export type BulkOutcome<Payload = unknown, Result = unknown> =
   | { readonly kind: "accepted"; readonly job: JobHandle<Payload, Result> }
@@ -548,6 +549,8 @@ export class Client<Handlers extends object = Unchecked> {
             await this.#submitter.isSame(id, { name: job.name, payload: job.payload, signal }));
         if (isOurs === undefined) {
           outcomes.push({ kind: "unknown", id, problem: unknownOutcome(409) });
+        } else if (fate.kind === "unknown" && job.id == null && fate.problem.repeatable !== false) {
+          outcomes.push({ ...fate, id, idempotencyKey: keyOfError(id, { mayExist: true }) });
         } else outcomes.push(this.#outcome(isOurs ? { kind: "accepted" } : fate, id, bigint));
       }
     }

@@ -115,35 +115,6 @@ Deno.test("a client's retry never doubles an item of a purged list (collect.RB1,
   assert.deepEqual(got, [1, 2]);
 });
 
-Deno.test("an item with an old key of a client warns if a purge may have taken its receipt", async () => {
-  const { client, world, got, ask, purge, pass } = await scene();
-  const newKey = () => {
-    const time = [...world.clock.wallMs().toString(32).padStart(9, "0")]
-      .map((digit) => "0123456789abcdefghjkmnpqrstvwxyz"[parseInt(digit, 32)]).join("");
-    return `orrery-job-${time}${newJobId().slice(9)}`;
-  };
-  const warningsOf = async (item: string, idempotencyKey: string) =>
-    (await client.submit("list", item, { idempotencyKey })).warnings?.join() ?? "";
-  const keys = { a: newKey(), b: newKey(), c: newKey(), unsent: newKey(), own: "mine" };
-  for (const item of ["a", "b", "c", "own"] as const) {
-    assert.equal(await warningsOf(item, keys[item]), "");
-  }
-  await pass(11 * MINUTE_MS);
-  assert.equal(await warningsOf("a", keys.a), "");
-  assert.equal(await warningsOf("unsent", keys.unsent), "");
-  await purge();
-  await pass(MINUTE_MS);
-  const twice = /may run twice.*idempotency keys of your own/;
-  // The first begins a list, and the second joins it.
-  for (const item of ["a", "b"] as const) assert.match(await warningsOf(item, keys[item]), twice);
-  const job = { name: "list", payload: "c", id: keys.c.slice(-26) };
-  assert.match(JSON.stringify(await ask("POST /jobs/batch", { submissions: [{ job }] })), twice);
-  assert.equal(await warningsOf("a", keys.a), "");
-  assert.equal(await warningsOf("new", newKey()), "");
-  await pass(5_000);
-  assert.deepEqual(got, ["a", "b", "c", "own", "unsent", "a", "b", "c", "new"]);
-});
-
 Deno.test("the items of ctx.submit need no receipts after their relays, even for a rerun", async () => {
   const { submit, got, traces, purge, ask, pass, job } = await scene();
   const { id } = await submit({ name: "parent" });

@@ -1,6 +1,7 @@
 """What the client repeats, for the answers that a real node rarely gives."""
 
 import json
+import time
 from http.client import HTTPMessage
 from typing import Any
 
@@ -10,6 +11,7 @@ import orrery
 from orrery._client.batch_format import batch_item
 from orrery._client.calls import Call, Calls, End, Request
 from orrery._protocol.http import Response
+from orrery._protocol.task_settings import task_settings
 
 LOST = None
 
@@ -220,3 +222,35 @@ def test_a_conflict_of_a_job_that_is_asked_for_again_is_a_refusal() -> None:
     conflict = answer(409, {"status": 409, "id": "running"})
     outcomes, _, _ = play(Calls(3).submit_many(jobs), answer(504), conflict)
     assert [one.kind for one in outcomes] == ["unknown", "refused"]
+
+
+def repeated_after(
+    monkeypatch: pytest.MonkeyPatch, seconds: float, job: Any, key: str | None
+) -> int:
+    """The Retry-Age with which another client sends the job so much later."""
+    later = time.time() + seconds
+    with monkeypatch.context() as patch:
+        patch.setattr(time, "time", lambda: later)
+        _, (request,), _ = play(Calls(1).submit(job, key), answer(202, {"id": "j"}))
+    assert "idempotency-key" not in request.headers
+    return int(request.headers.get("retry-age", 0))
+
+
+@pytest.mark.parametrize("ids", ["ulid", "uuid"])
+@pytest.mark.parametrize("job", [{"name": "a"}, {"name": "a", "collect": {"wait": "1s"}}])
+def test_the_key_of_an_error_tells_since_when_its_job_may_exist(
+    monkeypatch: pytest.MonkeyPatch, ids: str, job: Any
+) -> None:
+    monkeypatch.setattr(task_settings, "ids", ids)
+    began = time.time()
+    key = play(Calls(1).submit(job), answer(503))[0].idempotency_key
+    assert repeated_after(monkeypatch, 3_600, job, key) == 0
+    for failure in (LOST, answer(503)):
+        key = play(Calls(1).submit(job, key), failure)[0].idempotency_key
+        age = repeated_after(monkeypatch, 3_600, job, key)
+        assert 3_599 <= age <= 3_602 + time.time() - began
+    # By a clock that is before the key's, the age is unknown.
+    assert repeated_after(monkeypatch, -86_400, job, key) > 10**9
+    unsure = answer(200, {"jobs": [], "errors": [{"index": 0, "status": 504}]})
+    (outcome,), _, _ = play(Calls(1).submit_many([{"name": "a"}]), unsure)
+    assert repeated_after(monkeypatch, 3_600, job, outcome.idempotency_key) >= 3_599

@@ -54,6 +54,11 @@ export function isJobId(text: string): boolean {
   return FORM.test(text);
 }
 
+/** When such an id was made, as `Date.now()` of its process. */
+export function timeOfJobId(id: string): number {
+  return [...id.slice(0, TIME_CHARS)].reduce((ms, digit) => 32 * ms + DIGITS.indexOf(digit), 0);
+}
+
 function tick(nowMs: number): void {
   recent *= Math.exp((lastMs - nowMs) / RECENT_MS);
   [lastMs, counter] = [nowMs, 0];

@@ -272,6 +272,9 @@ export class Requester {
       if (choosing) await unlessAborted(choosing, request.signal);
       const isStranded = isInDoubt &&
         this.#addresses.hasChangedStoreSince(first?.beganMs ?? sinceMs); // (client.R6)
+      if (isUnknown && !isUnsent) {
+        for (const retryAge of request.retryAges ?? []) retryAge.start(beganMs);
+      }
       if (!isRepeated || isStranded) {
         const error = attempt.kind === "unreachable"
           ? new UnreachableError(attempt.url, attempt.cause)
@@ -282,9 +285,6 @@ export class Requester {
         throw error;
       }
       doubtful = isInDoubt;
-      if (isUnknown && !isUnsent) {
-        for (const retryAge of request.retryAges ?? []) retryAge.start(beganMs);
-      }
       const pauseMs = Math.max(afterMs, this.backoffMs(count, attempt.jitter)); // (client.R3)
       const passedMs = earlier === undefined ? 0 : Date.now() - earlier.endedMs;
       await this.wait(Math.max(0, pauseMs - passedMs), request.signal);

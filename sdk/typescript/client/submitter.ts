@@ -18,10 +18,11 @@ import { sentSignalOf } from "../../../handler/attempt/sent_signal.ts";
 import { withWholeDelay } from "../../../runtime/whole_delay.ts";
 import { segment } from "./address.ts";
 import { Batcher, type Deduplicated, type SubmitRequest } from "./batcher.ts";
+import { keyOfError, readKeyOfError } from "./error_keys.ts";
 import { RetryAge } from "./retry_age.ts";
 import { isIdTaken, RefusedError, unknownOutcome, UnreachableError } from "./failures.ts";
 import type { Submission } from "./job_handle.ts";
-import { isJobId, newJobId } from "./job_ids.ts";
+import { newJobId } from "./job_ids.ts";
 import { writeJob, writeJson } from "./json_text.ts";
 import { keyForSignal, newKey } from "./random_key.ts";
 import { checkHeaders, type Requester } from "./requester.ts";
@@ -29,8 +30,6 @@ import type { FirstAttempt } from "./serial_batches.ts";
 import type { Job, SubmitOptions } from "./shapes.ts";
 import { activeTraceContext } from "./trace_context.ts";
 
-/** The `idempotencyKey` of an error is this and the id that was generated; `submit` turns it back into the id. */
-const ID_AS_KEY = "orrery-job-";
 const MINIMAL = { prefer: "return=minimal" };
 
 /** A job as it was asked for. */
@@ -79,11 +78,12 @@ export class Submitter {
     const isSignal = sent !== undefined;
     const signal = isSignal ? abort : given;
     const isNamed = how.id !== undefined || sharesKey(how) || isSignal;
-    const generated = isNamed
-      ? undefined
-      : idempotencyKey == null
-      ? newJobId()
-      : idOf(idempotencyKey);
+    const { id: generated, retryAge = new RetryAge() }: { id?: string; retryAge?: RetryAge } =
+      isNamed
+        ? {}
+        : idempotencyKey == null
+        ? { id: newJobId() }
+        : readKeyOfError(idempotencyKey) ?? {};
     const key = generated === undefined
       ? idempotencyKey ?? (isSignal ? keyForSignal() : undefined)
       : undefined;
@@ -102,7 +102,7 @@ export class Submitter {
       repeatable,
       // A token stops a late first try for ten minutes only, and the key may be free again.
       isHarmfulLate: hasOnlyKey,
-      retryAges: [new RetryAge()],
+      retryAges: [retryAge],
       signal,
       trace: activeTraceContext(),
       orderKey: orderKeyOf(options) ?? this.#listOf(handler, how),
@@ -125,7 +125,9 @@ export class Submitter {
       }
       const isRepeatable = error instanceof UnreachableError ||
         error instanceof RefusedError && error.problem.repeatable !== false;
-      if (generated !== undefined && isRepeatable) error.idempotencyKey = ID_AS_KEY + generated;
+      if (generated !== undefined && isRepeatable) {
+        error.idempotencyKey = keyOfError(generated, { mayExist: retryAge.ageS > 0 });
+      }
       const asked = { name, payload, signal };
       const earlier = await this.#earlierJob(error, {
         ...asked,
@@ -184,12 +186,6 @@ export class Submitter {
 /** The order key (client.Q3) that a call's options give it. No concurrency key or handler's name has a line break. */
 function orderKeyOf(options: SubmitOptions): string | undefined {
   return sentSignalOf(options) ? `\n\n${options.unique?.key}` : options.concurrencyKey;
-}
-
-/** The generated id that the `idempotencyKey` of an error stands for; undefined for any other key. */
-function idOf(key: string): string | undefined {
-  const id = String(key).slice(ID_AS_KEY.length);
-  return key === ID_AS_KEY + id && isJobId(id) ? id : undefined;
 }
 
 /** Tells whether the job shares a key with others. */

@@ -28,7 +28,6 @@ import {
   itemIdOf,
   listKeyHash,
   type Receipt,
-  RECEIPT_KEPT_MIN_MS,
   receiptId,
   receiptKeptMs,
 } from "../../../actors/job/collect/receipts_driver.ts";
@@ -46,7 +45,7 @@ import { decodeUniqueKey, uniqueKeyId } from "../../../actors/unique/behaviour.t
 import type { AskOutcome } from "../../../runtime/actor/behaviour.ts";
 import { delay } from "../../../runtime/async.ts";
 import { errorOf, Fault } from "../../../runtime/fault.ts";
-import { type ActorId, actorId, isActorId, timeOfId } from "../../../runtime/ids.ts";
+import { type ActorId, actorId, isActorId } from "../../../runtime/ids.ts";
 import type { Draft, Snapshot } from "../../../runtime/snapshot.ts";
 import { jobChangeOf } from "../../events/buffered_feed.ts";
 import { recordOf, recordOfState } from "../record.ts";
@@ -73,8 +72,6 @@ interface Request extends Item, Waiting {
   isLineSure: boolean;
   /** The id of its receipt, if it has an `id`. */
   readonly receipt: ActorId | undefined;
-  /** It has no receipt, but a purge may have deleted that. */
-  mayRunTwice?: true;
 }
 
 /** It holds nothing for a key without items under way. */
@@ -130,22 +127,6 @@ async function mayBePurged({ deps: { receipts }, spec, naming }: Request): Promi
   return await receipts?.mayBePurged(tried) ?? false;
 }
 
-/**
- * Marks those of these items without receipts that may be late repetitions. A call with an error's `idempotencyKey` comes
- * as a first try, so only the time in its id tells. That is of the client's clock, which is too unsure for a refusal.
- */
-async function markLateItems(
-  { receipts, clock }: SubmissionDeps,
-  items: readonly Request[],
-): Promise<void> {
-  const triedAtMs = clock.wallMs() - RECEIPT_KEPT_MIN_MS;
-  const late = items.filter(({ naming }) =>
-    naming.kind === "own" && naming.isOfClient && timeOfId(naming.id) <= triedAtMs
-  );
-  if (late.length === 0 || !await receipts?.mayBePurged({ triedAtMs, keptMs: 0 })) return;
-  for (const item of late) item.mayRunTwice = true;
-}
-
 /** One that can't be read fails only the repetitions of its own item. */
 function receiptIn(stored: Snapshot): Receipt | Error {
   try {
@@ -189,7 +170,6 @@ class ListsOfKey implements Rounds {
     if (fresh.length === 0) return;
     const items = await this.#ofThisLine(fresh);
     if (items.length === 0) return await this.#passOnFirst();
-    await markLateItems(deps, items);
     this.sent = items.length;
     const isBusy = latest.mayBeOpen
       ? await this.#offer(deps, latest, items) === "busy"
@@ -393,10 +373,7 @@ class ListsOfKey implements Rounds {
 
   /** (collect.C1) */
   #answer(count: number, outcomeOf: (at: number) => SubmitOutcome): void {
-    this.waiting.splice(0, count).forEach(({ answer, mayRunTwice }, at) => {
-      const outcome = outcomeOf(at);
-      answer.resolve(mayRunTwice ? withLateWarning(outcome) : outcome);
-    });
+    this.waiting.splice(0, count).forEach(({ answer }, at) => answer.resolve(outcomeOf(at)));
   }
 }
 
@@ -429,16 +406,6 @@ async function shownList({ deps, spec }: Request, id: ActorId): Promise<JobRecor
   const shown = { ...job, spec: withoutItems(job.spec) };
   const place = found ?? { id, version: 1, shard: system.shardOf(id) };
   return recordOfState(shown, place, { nowMs, queues });
-}
-
-const MAY_RUN_TWICE = "this item was added, but may run twice: by its client's clock, its first " +
-  "try was over ten minutes ago, and lists have been purged. If that try had arrived, a purge has " +
-  "deleted the record of it. If you repeat calls that late, give the items idempotency keys of " +
-  "your own, which a purge leaves alone";
-
-function withLateWarning(outcome: SubmitOutcome): SubmitOutcome {
-  if (outcome.kind !== "accepted" && outcome.kind !== "merged") return outcome;
-  return { ...outcome, warning: MAY_RUN_TWICE };
 }
 
 function repeatedOutcome(

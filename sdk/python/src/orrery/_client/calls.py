@@ -9,7 +9,6 @@ import functools
 import json
 import logging
 import random
-import re
 import secrets
 import time
 from collections.abc import Callable, Generator, Iterable, Mapping, Sequence
@@ -28,7 +27,7 @@ from .._errors import (
 )
 from .._job import Job
 from .._protocol.http import Response, Transport, check_header
-from .._protocol.ids import ID_PATTERN, new_id
+from .._protocol.ids import new_id
 from .._protocol.keys import Key, key_text
 from .._protocol.options import NewJob, for_api, job_request, with_caller
 from .._protocol.trace_context import may_refuse_trace, trace_header, untraced
@@ -36,6 +35,7 @@ from .._values.durations import Duration, milliseconds
 from .._values.json_text import to_bytes, to_text
 from .batch_format import batch_item
 from .deadlock_checks import CheckedWait, awaiting
+from .error_keys import key_for_id, read_key
 from .failover import Failover
 from .hidden_values import read_shown_job, require_values
 from .item_ids import is_list_id, item_id, needs_item_id
@@ -58,8 +58,6 @@ _SHARED_KEYS = ("unique", "debounce", "throttle", "signal")
 """A submission with one of these gets no generated id."""
 _UNKNOWN = {"status": 504, "detail": "an answer was lost, so the request may have been applied"}
 _UNLISTED = {"status": 422, "detail": "more jobs were refused than the answer lists"}
-_ID_AS_KEY = re.compile(f"orrery-job-({ID_PATTERN})")
-"""The `idempotency_key` of an error, for a job whose id was generated."""
 
 
 class Request(NamedTuple):
@@ -126,7 +124,7 @@ class Outcome:
     """What became of one job of `submit_many`.
 
     `exists`: another job of yours has its id. `unknown`: it may have been accepted; submit it again
-    with this `id`. For an accepted item of a list, `id` is that of the list's job.
+    with its `idempotency_key`, or your own `id`. For an accepted item, `id` is that of its list.
     """
 
     kind: Literal["accepted", "exists", "refused", "unknown"]
@@ -137,7 +135,7 @@ class Outcome:
 
     @cached_property
     def idempotency_key(self) -> str | None:
-        """Of a signal whose outcome is unknown: submit it again with this key."""
+        """Of a signal, or a job without your own id, whose outcome is unknown: for `submit`."""
         key: str | None = (self.problem or {}).get("idempotencyKey")
         return key
 
@@ -148,7 +146,7 @@ class _BulkItem:
     has_own_id: bool
     body: bytes
     key: str | None = None
-    """The idempotency key of its signal."""
+    """The idempotency key of its signal, or that which stands for its generated id."""
     doubtful: bool = False
     retry_age: RetryAge = field(default_factory=RetryAge)
     outcome: Outcome = field(default=Outcome("unknown", None))
@@ -247,9 +245,13 @@ def _unknown(item: _BulkItem, problem: Mapping[str, Any]) -> Outcome:
     return Outcome("unknown", None, with_key)
 
 
-def key_for_id(job_id: str) -> str:
-    """The idempotency key with which `submit` gives a job this generated id."""
-    return f"orrery-job-{job_id}"
+def _with_key(item: _BulkItem) -> Outcome:
+    """Its outcome, with the key that repeats it if that is unknown and its id was generated."""
+    outcome, problem = item.outcome, item.outcome.problem or {}
+    is_open = outcome.kind == "unknown" and problem.get("repeatable") is not False
+    if not is_open or item.key is None or _way_of(item.request) != "bulk":
+        return outcome
+    return Outcome("unknown", outcome.id, {**problem, "idempotencyKey": item.key})
 
 
 def _flow_job(job: dict[str, Any], is_upfront: bool) -> dict[str, Any]:
@@ -295,20 +297,27 @@ class Calls:
     def submit(self, request: Mapping[str, Any], key: str | None = None) -> Call[Submitted]:
         if "signal" in request:
             return (yield from self._submit(request, _key_of_signal_by_key(key)))
-        earlier = _ID_AS_KEY.fullmatch(key or "")
+        earlier = read_key(key or "")
         if any(name in request for name in ("id", *_SHARED_KEYS)) or not (earlier or key is None):
             return (yield from self._submit(request, key))
         # A job whose id the client chose can't be made twice, and costs the store less than a key.
-        job_id = earlier[1] if earlier else new_id()
-        if isinstance(request.get("collect"), Mapping):
-            job_id = item_id(job_id)
+        generated, age = earlier or (new_id(), RetryAge())
+        job_id = item_id(generated) if isinstance(request.get("collect"), Mapping) else generated
+
+        def send() -> Call[Submitted]:
+            return self._submit({**request, "id": job_id}, None, compares=False, age=age)
+
         try:
-            return (yield from self._submit({**request, "id": job_id}, None, compares=False))
+            try:
+                return (yield from send())
+            except RefusedError as error:
+                if not needs_item_id(job_id, error.problem):
+                    raise
+            job_id = item_id(generated)
+            return (yield from send())
         except (RefusedError, UnreachableError) as error:
-            if isinstance(error, RefusedError) and needs_item_id(job_id, error.problem):
-                return (yield from self.submit(request, key_for_id(item_id(job_id))))
             if not _is_final(error):
-                error.idempotency_key = key_for_id(job_id)
+                error.idempotency_key = key_for_id(generated, may_exist=age.seconds > 0)
             if not (isinstance(error, RefusedError) and _is_id_taken(error.problem)):
                 raise
             try:
@@ -326,6 +335,7 @@ class Calls:
         key: str | None,
         compares: bool = True,
         first: FirstAttempt | None = None,
+        age: RetryAge | None = None,
     ) -> Call[Submitted]:
         headers = {"prefer": "return=minimal", **trace_header(request)}
         if key is not None:
@@ -348,7 +358,7 @@ class Calls:
                 body,
                 headers,
                 repeatable,
-                [RetryAge()],
+                [age or RetryAge()],
                 plain,
                 first,
                 is_harmful_late,
@@ -387,6 +397,7 @@ class Calls:
             way = _way_of(request)
             if not has_own_id and way == "bulk":
                 request["id"] = new_id()
+                key = key_for_id(request["id"], may_exist=True)
             item = _BulkItem(request, has_own_id, to_bytes(request, f"job {at}"), key)
             size += len(item.body) + 1
             is_apart = way == "alone" or way != last_way
@@ -404,7 +415,7 @@ class Calls:
                     yield from self._submit_batch(again)
                 if again := _to_repeat_as_items(batch):
                     yield from self._submit_batch(again)
-        return [item.outcome for batch in batches for item in batch]
+        return [_with_key(item) for batch in batches for item in batch]
 
     def submit_flow(self, flow: Mapping[str, Any], has_new_id: bool = False) -> Call[Any]:
         """`has_new_id`: nobody else knows the flow's id, so the request can be repeated."""
@@ -652,12 +663,12 @@ class Calls:
             doubtful = doubtful or (not untouched and method != "GET")
             if doubtful and self._failover and self._failover.has_changed_store_since(since):
                 again = False
+            if is_unknown and (isinstance(error, RefusedError) or error._was_sent):
+                for age in ages:
+                    age.start(began)
             if not again or attempt >= self.attempts or wait > _RETRY_AFTER_SECONDS_MAX:
                 error.idempotency_key = request.headers.get("idempotency-key")
                 raise error
-            if not untouched and (isinstance(error, RefusedError) or error._was_sent):
-                for age in ages:
-                    age.start(began)
             passed = time.time() - earlier.ended if earlier else 0
             yield max(0, max(wait, backoff(attempt)) - passed)
 

@@ -22,6 +22,14 @@ def new_id() -> str:
     return short_id(order << 70 | secrets.randbits(70))
 
 
+def time_of_id(job_id: str) -> float:
+    """When `new_id` has made it, as `time.time()` of its process."""
+    if "-" in job_id:
+        return int(job_id[:8] + job_id[9:13], 16) / 1_000
+    digits = enumerate(reversed(job_id[:9]))
+    return sum(_DIGITS.index(digit) << 5 * at for at, digit in digits) / 1_000
+
+
 def short_id(number: int) -> str:
     """The usual form of an id, for up to 130 bits."""
     return "".join([_DIGITS[number >> shift & 31] for shift in range(125, -1, -5)])

@@ -6,7 +6,7 @@ import logging
 from collections.abc import Mapping, Sequence
 from typing import Any, NamedTuple
 
-from .._client.calls import key_for_id
+from .._client.error_keys import key_for_id
 from .._handler.attempt import current_attempt
 from .._handler.definition import Handler
 from .._protocol.ids import new_id

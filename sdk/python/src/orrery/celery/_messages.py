@@ -14,7 +14,7 @@ from kombu.exceptions import EncodeError, OperationalError
 from kombu.utils import json
 from kombu.utils.encoding import str_to_bytes
 
-from .._client.calls import key_for_id
+from .._client.error_keys import key_for_id
 from .._protocol.ids import new_id
 from .._protocol.options import SubmitOptions
 from ._names import COMMAND_PREFIX, job_name, valid_tag

@@ -1,0 +1,46 @@
+package orrery
+
+import (
+	"strconv"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestTheKeyOfAnErrorTellsSinceWhenItsJobMayExist(t *testing.T) {
+	keyAfter := func(t *testing.T, key string, script ...string) string {
+		client, _ := scripted(script...)
+		_, err := testJob.Submit(t.Context(), client, nil, &SubmitOptions{IdempotencyKey: key})
+		return asError[*UnknownOutcomeError](err).IdempotencyKey
+	}
+	ageOf := func(t *testing.T, key string) int {
+		client, api := scripted(`202 {"id":"j"}`)
+		must(testJob.Submit(t.Context(), client, nil, &SubmitOptions{IdempotencyKey: key}))
+		equal(t, api.requests[0].Header.Get("Idempotency-Key"), "")
+		age, _ := strconv.Atoi(api.requests[0].Header.Get("Retry-Age"))
+		return age
+	}
+	key := keyAfter(t, "", "refused", "refused", "refused")
+	equal(t, ageOf(t, key), 0)
+	key = keyAfter(t, key, "lost", "503", "503")
+	key = keyAfter(t, key, "refused", "refused", "refused")
+	equal(t, ageOf(t, key) > 0, true)
+
+	synctest.Test(t, func(t *testing.T) {
+		// By this clock, the key is from the future, so its age is unknown.
+		equal(t, ageOf(t, key) > 900_000_000, true)
+		time.Sleep(time.Until(time.UnixMilli(1 << 40)))
+		equal(t, ageOf(t, "orrery-job-1000000000000000000000000z"), 1)
+		time.Sleep(time.Hour)
+		equal(t, ageOf(t, "orrery-job-1000000000000000000000000z"), 3601)
+	})
+
+	// The node knows that the job was purged.
+	client, _ := scripted(`409 {"errors":[{"path":"id"}]}`, "404")
+	must(testJob.Submit(t.Context(), client, nil, &SubmitOptions{IdempotencyKey: key}))
+
+	unsure := `200 {"errors":[{"index":0,"status":504}]}`
+	client, _ = scripted(unsure, unsure, unsure)
+	outcomes, err := client.SubmitMany(t.Context(), []JobRequest{testJob.Request(nil, nil)})
+	equal(t, asError[*UnknownOutcomeError](err).IdempotencyKey, "orrery-job-"+outcomes[0].ID)
+}
