@@ -254,3 +254,16 @@ def test_the_key_of_an_error_tells_since_when_its_job_may_exist(
     unsure = answer(200, {"jobs": [], "errors": [{"index": 0, "status": 504}]})
     (outcome,), _, _ = play(Calls(1).submit_many([{"name": "a"}]), unsure)
     assert repeated_after(monkeypatch, 3_600, job, outcome.idempotency_key) >= 3_599
+
+
+def test_an_item_that_is_refused_for_its_uuid_keeps_the_age_of_its_key(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr(task_settings, "ids", "uuid")
+    errors = [{"path": "id", "message": "", "code": "not-for-items"}]
+    refused = answer(422, {"status": 422, "errors": errors})
+    error, first, _ = play(Calls(1).submit({"name": "a"}), refused, LOST)
+    call = Calls(1).submit({"name": "a"}, error.idempotency_key)
+    _, again, _ = play(call, refused, answer(202, {"id": "j"}))
+    assert again[1].body == first[1].body != first[0].body
+    assert 0 < int(again[1].headers["retry-age"]) < 10**6
