@@ -10,6 +10,7 @@ import { fanOutOfItem, itemIndexOf } from "../../actors/job/submitting/child_ids
 import { owesSignals, unreadByKey } from "../../actors/job/waits/key_signal_state.ts";
 import { type ActorId, actorId } from "../../runtime/ids.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
+import { hasFailed } from "./going_on/fan_out.ts";
 import type { Plan } from "./going_on/planner.ts";
 import { readParentResults } from "./in_flow/parent_results.ts";
 import { followerWarnings, stalePlanWarnings } from "./in_flow/stale_plan.ts";
@@ -62,7 +63,7 @@ export class RetryWarnings {
   /** `isChild`: the retried job has failed for this one. */
   async #asParent(id: ActorId, job: JobState, isChild = false): Promise<string[]> {
     const { fromStart, fromStep } = this.terms;
-    if (fromStart || fromStep || job.state !== "failed" && job.state !== "cancelled") return [];
+    if (fromStart || fromStep || !hasFailed(job) && job.state !== "cancelled") return [];
     // Later fan-outs run again with the repair of the first.
     const [fanOut] = await readFanOutsWithFailures(this.system, id, job);
     if (fanOut === undefined) return [];

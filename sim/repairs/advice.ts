@@ -34,7 +34,7 @@ export function adviceOf(text: string): Advice | undefined {
       (fromStep) =>
         withOptions({ fromStep, ...text.includes("onlyFailed") && { onlyFailed: true } }),
     ],
-    [/retry that child/, () => ({ kind: "child" })],
+    [/retry that child|Re(?:pair|try each of) those jobs/, () => ({ kind: "child" })],
     [/dismiss its failure/, () => ({ kind: "dismiss" })],
     [/resumeFlow/, () => ({ kind: "resume" })],
     [/(?<!completed; use )fromStart/, () => withOptions({ fromStart: true })],

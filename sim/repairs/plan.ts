@@ -34,7 +34,7 @@ export interface Charge {
   /** Until then, it refuses to take the effect back. */
   readonly noRefundMs: number;
   readonly takesMs: number;
-  /** It is part of a fan-out, or of a child that may complete without it. A rerun of those gives it a new key, even if it has failed. */
+  /** It is part of a fan-out, or a child's optional part or fallback. A person must take it back before a rerun, even if it has failed. */
   readonly isBundled: boolean;
 }
 
@@ -197,16 +197,16 @@ class Draw {
     if (kind === "parallel") {
       return { kind, actions: times(2, (at) => this.#action(`${name}.${at}`, place)) };
     }
+    const inChild = { ...place, isBundled: place.isBundled || place.depth > 1 };
     if (kind === "optional" && !place.isUndone) {
-      const isBundled = place.isBundled || place.depth > 1;
-      return { kind, action: this.#action(name, { ...place, isBundled }) };
+      return { kind, action: this.#action(name, inChild) };
     }
     if (kind === "fallback") {
       const first = this.#charging(`${name}.first`, {
         ...this.#charge(name, place),
         trouble: "declines",
       });
-      const second = this.#charging(`${name}.second`, this.#charge(name, place));
+      const second = this.#charging(`${name}.second`, this.#charge(name, inChild));
       // Without a wait between two steps that both throw, the next attempt runs both again (docs/steps.md).
       const areSteps = first.kind === "step" && second.kind === "step";
       return { kind, first, ms: random.pick([areSteps ? 1 : 0, 3_000]), second };

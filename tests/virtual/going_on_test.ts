@@ -238,6 +238,15 @@ Deno.test("a plain retry repairs a fan-out, even if a step before it has once fa
   assert.equal((await orrery("retry main")).ran, "send X,main");
 });
 
+Deno.test("the retry of a held job says that it can't repair a fan-out, as that of a failed one does", async () => {
+  const { orrery } = await family(
+    (ctx, step) => ctx.callEach("leaf", ["X"]).then(() => step("report")).then(fail),
+    undefined,
+    { options: { retry: { exhausted: "hold" } } },
+  );
+  assert.match((await orrery("retry main")).err, /stay failed.*--only-failed/);
+});
+
 Deno.test("the retry of an ancestor says that it can't repair the fan-out of a child", async () => {
   const { orrery } = await family(
     callMiddle,

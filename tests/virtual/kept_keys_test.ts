@@ -138,6 +138,18 @@ for (const first of ["call", "step"]) {
   });
 }
 
+Deno.test("a retry after undos is refused if a new child would forget that its fallback is in doubt", async () => {
+  const { start } = rerunNode({}, ({ step }) => ({
+    async main(ctx) {
+      await step(ctx, "book", { undo: "undo" });
+      await ctx.call("pay");
+    },
+    pay: (ctx) => ctx.call("declined", "card").catch(() => ctx.call("declined", "wallet")),
+    declined: decline,
+  }));
+  await assert.rejects((await start()).retry(), /first take back what "pay"/);
+});
+
 Deno.test("a retry after undos runs a child that failed beside an undone step, before its job was cancelled", async () => {
   const { start, pass, done } = rerunNode({}, ({ step, after }) => ({
     async main(ctx) {

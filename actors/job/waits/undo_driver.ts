@@ -178,6 +178,8 @@ async function hasKeptWork(system: Histories, id: ActorId): Promise<boolean> {
   if (job === undefined) return false;
   if (job.waits?.continuedAtMs !== undefined) return true;
   const lines = await readLines(system, id, job.run);
+  // A new child would try the first choice again, although its fallback may have had an effect (waits.U5).
+  if (job.waits !== undefined && new Order({ job, lines }).handledErrors().size > 0) return true;
   const undos = job.waits?.undos?.filter(({ state }) => state === "completed") ?? [];
   if (undoneHistoryOf(lines, undos, { isAfter: true }).kept !== undefined) return true;
   for (const wait of childWaitsOf({ job, lines })) {
