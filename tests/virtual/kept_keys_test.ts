@@ -150,6 +150,22 @@ Deno.test("a retry after undos is refused if a new child would forget that its f
   await assert.rejects((await start()).retry(), /first take back what "pay"/);
 });
 
+Deno.test("a second retry after undos calls a child again that was still open, and had failed the first time", async () => {
+  let calls = 0;
+  const { start, pass } = rerunNode({}, ({ step }) => ({
+    async main(ctx) {
+      await step(ctx, "book", { undo: "undo" });
+      await ctx.call("pay");
+    },
+    pay: (ctx) => ++calls === 1 ? decline() : calls === 2 ? ctx.sleep("1d") : null,
+  }));
+  const job = await start();
+  for (const command of ["retry", "cancel", "retry"] as const) {
+    await job[command]().then(() => pass("1s"));
+  }
+  assert.equal((await job.get()).state, "completed");
+});
+
 Deno.test("a retry after undos runs a child that failed beside an undone step, before its job was cancelled", async () => {
   const { start, pass, done } = rerunNode({}, ({ step, after }) => ({
     async main(ctx) {

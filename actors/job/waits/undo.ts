@@ -237,7 +237,8 @@ export function afterUndo(job: JobState, nowMs: number): JobPatch {
     return { waits: { ...waits, open: waits.open.map(({ cancelled: _, ...wait }) => wait) } };
   }
   const { undos, undone, rerun = [], dropped = [], undoRounds = 0 } = waits;
-  const failedCalls = causesOf(job);
+  // An open call may have an outcome from before an earlier retry, which must not come back.
+  const calls = [...causesOf(job), ...waits.open.filter(({ child }) => child !== undefined)];
   const isStored = (step: StepTry) => undone === undefined || isToRerun(undone.steps, step);
   const steps = [
     ...rerun,
@@ -257,7 +258,7 @@ export function afterUndo(job: JobState, nowMs: number): JobPatch {
       ...waits,
       open: waits.open.filter(({ child }) => child === undefined),
       rerun: [...new Map(steps.map((step) => [JSON.stringify(step), step])).values()],
-      dropped: [...new Set([...dropped, ...undone?.waits ?? [], ...failedCalls.map(waitId)])],
+      dropped: [...new Set([...dropped, ...undone?.waits ?? [], ...calls.map(waitId)])],
       undoRounds: undoRounds + 1,
       redoneAtMs: nowMs,
       sparedChildren: undefined,
