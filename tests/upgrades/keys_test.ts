@@ -117,3 +117,45 @@ Deno.test("a wait that this version began and 0.10.0 awaited gets its key's sign
   await pass("1m");
   assert.deepEqual((await client.job(id).get()).result, ["tea", "jam"]);
 });
+
+for (const key of [ACCOUNT, { unique: { key: "account-7" } }]) {
+  Deno.test(`0.10.0 finishes a retried undo that holds ${JSON.stringify(key)}, and frees that`, {
+    ignore,
+  }, async () => {
+    const { client, pass, start } = await twoVersions(ORDERED);
+    const ran: string[] = [];
+    let isDown = true;
+    const once = { retry: { attempts: 1 } };
+    const handlers = [
+      {
+        name: "book",
+        ...once,
+        async run(ctx: HandlerContext) {
+          await ctx.step("book", () => null, { undo: { name: "refund", queue: "other" } });
+          throw new Error("declined");
+        },
+      },
+      {
+        name: "refund",
+        ...once,
+        async run(ctx: HandlerContext) {
+          if (isDown) throw new Error("down");
+          await ctx.sleep("1h");
+          ran.push("refund");
+        },
+      },
+      { name: "next", run: () => void ran.push("next") },
+    ];
+    await start("new", handlers);
+    await client.submit("book", null, key);
+    await pass("1m");
+    isDown = false;
+    await client.job((await client.jobs({ name: "refund" })).jobs[0]!.id).retry();
+    await client.submit("next", null, key);
+    await pass("1m");
+    assert.equal(ran.length, 0);
+    await start("old", handlers);
+    await pass("2h");
+    assert.deepEqual(ran.toSorted(), ["next", "refund"]);
+  });
+}
