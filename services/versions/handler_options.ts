@@ -6,13 +6,12 @@
  * @module
  */
 import type { WorkerHandler } from "../../actors/declaration/worker_handler.ts";
-import type { Description } from "../../handler/description.ts";
+import type { TimeLimits } from "../../actors/job/attempt/time_limits.ts";
 import { type Allows, NEEDS_UPGRADE } from "./version_gate.ts";
 
-type Handler =
-  & Pick<WorkerHandler, "name" | "options">
-  & Pick<Description, "idleTimeoutMs" | "hasDefaultIdleTimeout">
-  & { readonly retry?: Description["retry"] };
+interface Handler extends Pick<WorkerHandler, "name" | "options">, Omit<TimeLimits, "timeoutMs"> {
+  readonly retry?: WorkerHandler["retry"] | null;
+}
 
 /** Why a worker's or a file's handler can't be used yet; undefined: it can. */
 export function whyTooEarly(handler: Handler, allows: Allows): string | undefined {

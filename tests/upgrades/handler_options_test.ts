@@ -47,7 +47,9 @@ Deno.test(
     assert.equal(JSON.stringify(problems).match(/until every node/g)?.length, 3);
 
     await old.process.end();
-    await client.until(ids.holds!, ({ heldSince }) => heldSince !== null, { what: "to be held" });
+    await client.until(ids.holds!, (job) => "heldSince" in job && job.heldSince !== null, {
+      what: "to be held",
+    });
     await client.reach(ids.idles!, "failed");
     await eventually(async () => (await client.list("name=notify&state=completed"))[0], {
       what: "the job of onFailure",
