@@ -41,7 +41,12 @@ Deno.test("PATCH /job/{id} changes what is named and answers the job", async () 
     concurrencyKey: null,
     version: before.version + 1,
     maxAttempts: 7,
-    retry: { ...before.retry, attempts: 7 },
+    // The rules that weren't named stay its handler's.
+    retry: {
+      ...before.retry,
+      attempts: 7,
+      inherit: ["backoff", "base", "factor", "max", "jitter", "on", "notOn"],
+    },
   });
   const same = await ask("PATCH /job/job-1", { body: {} });
   assert.deepEqual(same.json, answer.json);

@@ -48,7 +48,7 @@ Deno.test("jobSpec() takes every field in its own terms", () => {
       },
       timeout: "PT30S",
       sla: { startWithin: "10s", finishWithin: "5m" },
-      delivery: "at-most-once",
+      delivery: "at-least-once",
       tags: ["eu", "b7"],
       retention: { completed: "3d" },
       concurrencyKey: "tenant-9",
@@ -71,7 +71,7 @@ Deno.test("jobSpec() takes every field in its own terms", () => {
       },
       timeoutMs: 30_000,
       sla: { startWithinMs: 10_000, finishWithinMs: 300_000 },
-      delivery: "at-most-once",
+      delivery: "at-least-once",
       tags: ["eu", "b7"],
       retention: { completedMs: 259_200_000, failedMs: 2 },
       concurrencyKey: "tenant-9",
@@ -79,6 +79,10 @@ Deno.test("jobSpec() takes every field in its own terms", () => {
       fingerprint: null,
     },
   );
+});
+
+Deno.test("jobSpec() takes at-most-once without retry rules", () => {
+  assert.equal(spec({ delivery: "at-most-once" }).delivery, "at-most-once");
 });
 
 Deno.test("jobSpec() takes a handler's retry rules where a job has none of its own", () => {

@@ -44,6 +44,8 @@ Deno.test("jobText() always has every field (gateway.V1), and keeps the fingerpr
   optional.push("firstRunStartedAt");
   // Only a job that was completed by hand has the first, and only a child the second.
   optional.push("completedBy", "handled");
+  // Only a job with that option has the first, and only one whose step has recovered the second.
+  optional.push("idleTimeout", "recoveredAttempts");
   const fields = [...Object.keys(view()), ...optional];
   assert.match(jobText(record({}, { collect: false }), NOW_MS), /"collect":false,/);
   const collect = { key: "k", waitMs: 1, size: 2, bytesMax: 9, count: 1 };

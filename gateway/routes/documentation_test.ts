@@ -59,6 +59,7 @@ Deno.test("GET /openapi.json describes requests as they are sent", async () => {
       "delivery",
       "expires",
       "id",
+      "idleTimeout",
       "keepPlace",
       "keyInherited",
       "maxPostponements",

@@ -187,13 +187,16 @@ Deno.test("a child with its parent's own ordered key is refused, and the key mov
   assert.equal(await (await node.client.submit("parent", "call", A)).result(), "done");
 });
 
-Deno.test("older jobs join when order is switched on, and keep their places when it is switched off", async () => {
+Deno.test("order can't be switched on beside jobs with keys, and they keep their places when it is switched off", async () => {
   const { node, client, ran, failing } = await setup({ paused: true });
   failing.add(0);
   const retry = { attempts: 2, backoff: "fixed", base: "1m", jitter: 0 } as const;
-  for (const n of upTo(5)) await client.submit("note", n, { ...A, retry });
+  const older = await client.submit("note", "older", A);
+  await assert.rejects(client.queues.put("q", ORDERED), { status: 409 });
+  await older.cancel();
   const on = await client.queues.put("q", { ...ORDERED, paused: false });
   assert.equal(on.perKey.ordered, true);
+  for (const n of upTo(5)) await client.submit("note", n, { ...A, retry });
   await node.pass("10s");
   assert.deepEqual(ran, [0]);
   const limited = await client.queues.put("q", { perKey: { concurrency: 5 } });

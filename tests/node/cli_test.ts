@@ -61,6 +61,9 @@ nodeSuite("the command line", {
     assert.match(await done(context, "unique", "cancel", "u"), / {2}cancelled/);
     assert.match(await done(context, "revoke", "j1"), /^j1 {2}completed/);
     await done(context, "retry", "j2", "--payload", '{"to":"C"}');
+    await done(context, "submit", "greet", "{}", "--id", "j5", "--delay", "1h");
+    assert.match(await done(context, "complete", "j5", "--result", "1"), /^j5 {2}completed/);
+    await done(context, "purge", "j5");
     await done(context, "submit", "greet", "{}", "--id", "j4", "--delay", "1h");
     assert.match(await done(context, "update", "j4", "--delay", "2h"), /^j4 {2}scheduled/);
     await done(context, "submit", "greet", '{"to":"D"}', "--id", "j3", "--delay", "1h");

@@ -23,6 +23,7 @@ const INTENDED: Readonly<Record<string, readonly RegExp[]>> = {
   ],
   graph: [
     /^BulkError › needsVersion: is gone$/,
+    /^Triggered › warnings: is gone$/,
     / › \((submitChanged|cancelDependents)\): is gone$/,
   ],
   commands: [/ › \(--(submit-changed|cancel-dependents|keep-time)\): is gone$/],
@@ -57,8 +58,9 @@ const INTENDED: Readonly<Record<string, readonly RegExp[]>> = {
     /^node.ts › .* › dropLateResults: is gone$/,
     /^node.ts › .* › forgivenPostponements: is gone$/,
     /^node.ts › .* › (hasOlderNodes|lacksMaxFailures|isStrictByDefault|keyedWaits): is gone$/,
+    / › Schedules › type › trigger › .*warnings: is gone$/,
     // Those that only fed warnings.
-    /^node.ts › .* › (laterTags?|mixed|placeWarning|listWarnings|undo › step|job › step|isAhead): is gone$/,
+    /^node.ts › .* › (laterTags?|mixed|placeWarning|listWarnings|beside|undo › step|job › step|isAhead): is gone$/,
   ],
   names: [
     // It told of fields in a query that were ignored.
