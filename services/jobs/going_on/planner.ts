@@ -7,7 +7,8 @@
  * Any other repair changes the job itself, and its ancestors follow one by one.
  *
  * Invariant: services.GO2. No ancestor goes on that has begun other work since it got the error, which may be a
- * compensation, or that the caller may not run.
+ * compensation, or that the caller may not run. Nor does such a job below an ancestor. A caller who may not run an
+ * ancestor gets the same refusals as one who may.
  * Not here: doing it (going_on.ts).
  * @module
  */
@@ -66,9 +67,17 @@ interface FanOuts {
 /** A job's ancestors that can go on, and why the next one can't. */
 interface Line {
   readonly ancestors: readonly Subject[];
-  readonly compensation?: Unmet & { readonly kind: "refused" };
-  readonly isForbidden?: true;
+  /** The last ancestor that could go on, if the caller might run them all. */
+  readonly top: Subject | undefined;
+  readonly compensation?: Unmet | undefined;
+  readonly isForbidden: boolean;
   readonly isUnderWay?: boolean | undefined;
+}
+
+/** A job has begun the step or child `later` after the error that it has failed for. */
+interface Reaction {
+  readonly id: ActorId;
+  readonly later: string;
 }
 
 /** They name nothing, so a key that may not read gets them too. */
@@ -85,6 +94,7 @@ export const PLAN_WARNINGS = {
 export class Planner {
   readonly #repairs = new Map<ActorId, Promise<FanOutRepair | undefined>>();
   readonly #below = new Map<ActorId, Promise<FanOuts>>();
+  readonly #reactions = new Map<ActorId, Promise<Reaction | undefined>>();
   readonly #refusals = new Map<ActorId, Promise<Unmet | undefined>>();
 
   constructor(
@@ -106,9 +116,10 @@ export class Planner {
   }
 
   async #ofRetry(subject: Subject): Promise<Plan | Unmet> {
-    const { ancestors, compensation, ...line } = await this.#lineOf(subject);
+    const { ancestors, top, compensation, ...line } = await this.#lineOf(subject);
     const path = [subject, ...ancestors];
-    const refusal = await this.#refusalOf(subject, ancestors) ?? compensation ??
+    const refusal = await this.#refusalOf(subject, top) ?? compensation ??
+      await this.#compensationBeside(path) ??
       await this.#keyRefusalOf(path.at(-1)!);
     if (refusal !== undefined) return refusal;
     const [repairs, unrepaired]: [Stop[], Subject[]] = [[], []];
@@ -135,8 +146,8 @@ export class Planner {
 
   /** For a repair that changes the job itself. A compensation only keeps that ancestor from going on. */
   async ofChange(subject: Subject): Promise<Plan | Unmet> {
-    const { ancestors, compensation, ...line } = await this.#lineOf(subject);
-    const refusal = await this.#refusalOf(subject, ancestors);
+    const { ancestors, top, compensation, ...line } = await this.#lineOf(subject);
+    const refusal = await this.#refusalOf(subject, top);
     if (refusal !== undefined) return refusal;
     const plan = planOf([subject, ...ancestors], line);
     return {
@@ -150,20 +161,48 @@ export class Planner {
 
   async #lineOf(subject: Subject): Promise<Line> {
     const { onBehalfOf = {}, allowedHandlers } = this.terms;
-    const ancestors: Subject[] = [];
-    for (let child = subject;; child = ancestors.at(-1)!) {
+    const all: Subject[] = [];
+    const isAllowed = ({ job }: Subject) =>
+      (allowedHandlers?.includes(job.spec.name) ?? true) && isOwn(job, onBehalfOf);
+    const line = (end: Pick<Line, "compensation" | "isUnderWay"> = {}): Line => {
+      const cut = all.findIndex((one) => !isAllowed(one));
+      const isForbidden = cut >= 0;
+      const ancestors = isForbidden ? all.slice(0, cut) : all;
+      return { ...end, ancestors, top: all.at(-1), isForbidden };
+    };
+    for (let child = subject;; child = all.at(-1)!) {
       const { standing, parent, isUnderWay } = await this.standings.of(child.id, child.job);
-      if (standing !== "cause" || !hasFailed(parent!.job)) return { ancestors, isUnderWay };
+      if (standing !== "cause" || !hasFailed(parent!.job)) return line({ isUnderWay });
       const base = fanOutOfItem(child.id);
-      if (base !== undefined && (await this.#repairOf(parent!))?.base !== base) {
-        return { ancestors };
-      }
-      const isAllowed = allowedHandlers?.includes(parent!.job.spec.name) ?? true;
-      if (!isAllowed || !isOwn(parent!.job, onBehalfOf)) return { ancestors, isForbidden: true };
+      if (base !== undefined && (await this.#repairOf(parent!))?.base !== base) return line();
       const later = base === undefined && await this.#workAfter(parent!, child.id);
-      if (later) return { ancestors, compensation: compensationOf(subject, parent!.id, later) };
-      ancestors.push(parent!);
+      if (later) return line({ compensation: compensationOf(subject, parent!.id, later) });
+      all.push(parent!);
     }
+  }
+
+  /** The retry of the ancestors in `path` would also run the children that have failed beside it. */
+  async #compensationBeside(path: readonly Subject[]): Promise<Unmet | undefined> {
+    const [subject, ...ancestors] = path;
+    for (const [at, parent] of ancestors.entries()) {
+      for (const { child } of causesOf(parent.job)) {
+        const reaction = child !== path[at]!.id && await this.#reactionFrom(child!);
+        if (reaction) return besideCompensationOf(subject!, ancestors.at(-1)!.id, reaction);
+      }
+    }
+  }
+
+  /** That of this job, if it has failed, or of a call that it has failed for, at any depth. */
+  #reactionFrom(id: ActorId): Promise<Reaction | undefined> {
+    return this.#reactions.getOrInsertComputed(id, async () => {
+      const job = ownJob(await this.system.read(id), this.terms.onBehalfOf ?? {});
+      if (job?.state !== "failed") return undefined;
+      for (const { child } of causesOf(job)) {
+        const later = await this.#workAfter({ id, job }, child!);
+        const reaction = later ? { id, later } : await this.#reactionFrom(child!);
+        if (reaction) return reaction;
+      }
+    });
   }
 
   /** The name of a step or child that the parent has begun after it got this child's error, other than for another item. */
@@ -189,8 +228,7 @@ export class Planner {
   }
 
   /** What would keep the topmost ancestor from its retry. */
-  async #refusalOf(subject: Subject, ancestors: readonly Subject[]): Promise<Unmet | undefined> {
-    const top = ancestors.at(-1);
+  async #refusalOf(subject: Subject, top: Subject | undefined): Promise<Unmet | undefined> {
     const undone = await refusalOfUndoneChild(this.system, subject.id, this.terms);
     if (undone !== undefined || top === undefined) return undone;
     const refusal = await this.#refusals.getOrInsertComputed(top.id, () => this.#ownRefusalOf(top));
@@ -278,6 +316,16 @@ function planOf(
 function compensationOf({ job: { state } }: Subject, id: ActorId, later: string) {
   const why = compensationText(`its ancestor ${id}`, JSON.stringify(later), `the job ${id}`);
   return { kind: "refused", state, why, general: PLAN_WARNINGS.compensation } as const;
+}
+
+function besideCompensationOf({ job: { state } }: Subject, top: ActorId, { id, later }: Reaction) {
+  const text = (who: string, work: string, whom: string) =>
+    `an ancestor has also failed for ${who}, which got a child's error and then began ${work}, ` +
+    "which may be a compensation. Only if you have reversed that, or it does no harm, retry " +
+    `${whom}, which finishes both jobs`;
+  const why = text(id, JSON.stringify(later), `the job ${top}`);
+  const general = text("another job", "other work", "that ancestor");
+  return { kind: "refused", state, why, general } as const;
 }
 
 function compensationText(who: string, later: string, whom: string): string {

@@ -153,6 +153,10 @@ export class Outlooks {
     const isForOne = this.terms.isChosen === undefined;
     const subject = isForOne ? `the flow ${flowId}` : "the flows of retried jobs";
     const why = standing === undefined ? GONE : standing.whyNoResume;
+    if (standing?.isCompensated) {
+      const refusal = refusalOf(job, COMPENSATED);
+      return { warnings: [], refusal, ...why === null && { isResumable: true } };
+    }
     if (why !== null) {
       const isIgnored = standing?.flow.state === "completed" && status !== "s";
       const isRefused = resumesFlow ? !isIgnored : status === "s" || status === "n";
@@ -162,9 +166,7 @@ export class Outlooks {
         ],
       };
     }
-    return standing!.isCompensated
-      ? { warnings: [], refusal: refusalOf(job, COMPENSATED), isResumable: true }
-      : this.#resuming(job, standing!);
+    return this.#resuming(job, standing!);
   }
 
   /** For a job that its flow counts as completed. */
