@@ -70,6 +70,7 @@ Deno.test("jobSpec() takes every field in its own terms", () => {
         notOn: ["ValidationError"],
       },
       timeoutMs: 30_000,
+      hasOwnDelivery: true,
       sla: { startWithinMs: 10_000, finishWithinMs: 300_000 },
       delivery: "at-least-once",
       tags: ["eu", "b7"],

@@ -33,10 +33,13 @@ export async function cycleAcrossFlows(
     for await (const stored of readEach(system, unread)) {
       const job = ownJob(stored, {});
       if (job === undefined) continue;
-      const waits = isBlockedBy(job, "parents");
-      const staysFree = planned.get(stored.id)?.isExisting || isOfBullmq(job.spec.metadata);
-      if (job.finishedAtMs !== null || !waits && staysFree) parents.set(stored.id, []);
-      for (const parent of waits ? await awaitedBy(system, job, flows) : []) {
+      const node = planned.get(stored.id);
+      const isParkedNow = node?.edges.length && !node.isExisting && !isOfBullmq(job.spec.metadata);
+      if (job.finishedAtMs !== null || !isParkedNow && !isBlockedBy(job, "parents")) {
+        parents.set(stored.id, []);
+        continue;
+      }
+      for (const parent of await awaitedBy(system, job, flows)) {
         parents.get(stored.id)!.push(parent);
         if (parents.has(parent)) continue;
         parents.set(parent, []);

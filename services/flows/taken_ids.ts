@@ -52,8 +52,9 @@ export async function checkJobIds(
     const { edges, isExisting } = byId.get(id)!;
     return !isExisting && edges.some(({ parent }) => !completed.has(jobIds[parent]!));
   });
-  // A cycle enters the plan at one existing job, and leaves it at another, which has parents here.
-  const mayCross = joining.length > 1 && joining.some((id) => byId.get(id)!.edges.length > 0);
+  // A new cycle needs a job that begins to wait, or a second existing job to lead back to it.
+  const mayCross = mustWait.length > 0 ||
+    joining.length > 1 && joining.some((id) => byId.get(id)!.edges.length > 0);
   const taken = await firstUnderWay(system, mustWait) ??
     (mayCross
       ? inCycle(await cycleAcrossFlows(system, plan, [...joining, ...completed]))

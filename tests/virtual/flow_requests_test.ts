@@ -135,6 +135,7 @@ Deno.test("a flow is refused if its jobs would wait for each other through other
   await assert.rejects(flow("cb", [job("c"), { ...job("b", ["c"]), existing: true }]), refusal);
   await flow("ac", [job("a"), job("c", ["a"])]);
   await flow("free", [job("c"), { ...job("a", ["c"]), existing: true }]);
+  await assert.rejects(flow("parks", [job("x"), job("a", ["x"])]), refusal);
   await pass("2h");
   assert.deepEqual(ran, ["a", "b", "c"]);
   assert.equal((await client.flows.get("ac")).state, "completed");

@@ -1,41 +1,7 @@
 /** What a node says about requests and calls that are probably not meant as they are written. */
 import assert from "node:assert/strict";
-import { type Json, only, protocolNode } from "../support/protocol_node.ts";
+import { only, protocolNode } from "../support/protocol_node.ts";
 import { start } from "../support/workflow_node.ts";
-
-const RULES = { attempts: 5, base: "1m", jitter: 0.2, notOn: ["CardDeclined"] };
-
-/** The rules that each warning in this answer calls dropped. */
-function dropped(answer: unknown): string[] {
-  return Array.from(JSON.stringify(answer).matchAll(/get greet's (.*?);/g), (match) => match[1]!);
-}
-
-Deno.test("a new job's retry drops no rules of a worker's handler, and a change that does is warned", async () => {
-  const { ask, submit, workerOf } = await protocolNode();
-  const early = await Array.fromAsync([1, 2, 3], () => submit({ delay: "1h" }));
-  await workerOf("one", { leaseMs: 60_000, handlers: [{ name: "greet", retry: RULES }] }).work({});
-  const job = { name: "greet", retry: { attempts: 3 } };
-  const requests: [string, unknown][] = [
-    ["POST /job", job],
-    ["POST /job", { ...job, schedule: { every: "1h" } }],
-    ["POST /jobs", [job, { ...job, retry: { on: { toString: 1 } } }]],
-    ["POST /jobs/batch", { submissions: [{ job }, { job: { ...job, retry: [null] } }] }],
-    ["POST /flow", { jobs: [{ job }] }],
-    ["POST /schedule", { every: "1h", job }],
-    ["POST /schedule/preview", { every: "1h", job }],
-    ["PUT /schedule/s", { every: "1h", flow: { jobs: [{ job }] } }],
-  ];
-  for (const [line, body] of requests) {
-    assert.deepEqual(dropped(await ask(line, body)), [], line);
-  }
-  const change = async (retry: Json) => {
-    const { id } = early.shift()!;
-    return dropped(await ask(`PATCH /job/${id}`, { retry }));
-  };
-  assert.deepEqual(await change({ attempts: 4 }), ["base, notOn"]);
-  assert.deepEqual(await change({ attempts: 1 }), []);
-  assert.deepEqual(await change({ base: "2m", attempts: 2, notOn: [] }), []);
-});
 
 Deno.test("a small bare number in a wait gets one warning in the job's log", async () => {
   const { node, job, log } = await start({

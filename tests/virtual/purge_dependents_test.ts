@@ -94,8 +94,11 @@ Deno.test("a bulk cancellation runs no selected job that ignores its parent's fa
 
 Deno.test("the passes end when jobs wait for each other in a circle (removal.P1)", async () => {
   const { flow, client, ran } = removalNode();
-  await flow("f", [job("root", [], LATER), job("a", ["root"]), job("b", ["a"])]);
-  await flow("g", [job("b"), job("a", ["b"])]);
+  await client.submit("work", null, { id: "a", ...LATER });
+  const a = (parent: string) => ({ ...job("a", [parent]), existing: true });
+  await flow("f", [job("root", [], LATER), a("root"), job("b", ["a"])]);
+  await flow("g", [job("b"), a("b")]);
+  await client.job("a").amend({ awaitParents: true });
   const { refusals } = await client.matching({ ...QUEUED, limit: 1 }).apply("purge");
   assert.match(refusals![0]!.reason, /in another batch still waits/);
   assert.deepEqual([await client.matching(QUEUED).apply("purge"), ran], [all(3), []]);

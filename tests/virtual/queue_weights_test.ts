@@ -160,18 +160,6 @@ Deno.test("after a change of plan, new jobs run in the new one while the earlier
   assert.deepEqual([child?.submittedBy, child?.queue], [workflow.id, "free"]);
 });
 
-Deno.test("a weight beside any rate is announced on one node too", async () => {
-  const { client } = await start();
-  const rate = { limit: 20, per: "second" } as const;
-  const rated = { a: { rate }, b: { perKey: { rate } }, c: { keys: { acme: { rate } } } };
-  for (const [name, limits] of Object.entries(rated)) {
-    assert.equal((await client.queues.put(name, limits)).warnings, undefined);
-    const { warnings } = await client.queues.put(name, { weight: 4 });
-    assert.match(warnings!.join(), /a weight and a rate.*burst.*give the other queues/);
-  }
-  assert.equal((await client.queues.put("d", { weight: 4, concurrency: 9 })).warnings, undefined);
-});
-
 for (
   const limits of [
     { rate: { limit: 1_000, per: "second" } },

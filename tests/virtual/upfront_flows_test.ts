@@ -113,6 +113,8 @@ Deno.test("cancelled jobs of an upfront flow keep their order when they are retr
   await pass("1s");
   assert.equal(await node.state(), "cancelled");
   for (const id of ["b", "a"]) await client.job(id).retry().then(() => pass("1s"));
+  assert.deepEqual(ran, [], "a keeps its time");
+  await pass("1h");
   assert.deepEqual([ran, await node.state()], [["a", "b"], "completed"]);
 });
 
