@@ -247,6 +247,17 @@ Deno.test("the retry of a held job says that it can't repair a fan-out, as that 
   assert.match((await orrery("retry main")).err, /stay failed.*--only-failed/);
 });
 
+Deno.test("a child that can't go on after its undos says so, although its parent could", async () => {
+  const { orrery, client } = await family(callMiddle, async (_, step) => {
+    await step("book", "undo");
+    await step("pay");
+    await fail();
+  });
+  const [middle] = (await client.jobs({ name: "middle" })).jobs;
+  const { code, err } = await orrery(`retry ${middle!.id}`);
+  assert.match(`${code} ${err}`, /^1 .*first take back what "pay"/);
+});
+
 Deno.test("the retry of an ancestor says that it can't repair the fan-out of a child", async () => {
   const { orrery } = await family(
     callMiddle,

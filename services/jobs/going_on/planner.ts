@@ -122,6 +122,9 @@ export class Planner {
       await this.#compensationBeside(path) ??
       await this.#keyRefusalOf(path.at(-1)!);
     if (refusal !== undefined) return refusal;
+    // Otherwise only its parent would hear that it has run undos, and fail again.
+    const { reply } = retry(subject.job, { id: subject.id, nowMs: this.terms.nowMs });
+    if (ancestors.length > 0 && reply?.kind === "refused" && reply.isUndone) return reply;
     const [repairs, unrepaired]: [Stop[], Subject[]] = [[], []];
     for (const [at, one] of path.entries()) {
       const found = await this.#fanOutsFrom(one);
