@@ -123,11 +123,13 @@ async function groupsOf(
 
 /** The permissions of each handler of a file. */
 function declaredOf(result: DescribeResult): HandlerPermissions[] {
-  return (result.kind === "described" ? result.raw.map((raw) => describe(raw)) : []).flatMap((described) => {
-    if (described.kind !== "handler") return [];
-    const { isolation, permissions } = described.description;
-    return [isolation === "inline" ? ALL_PERMISSIONS : permissions];
-  });
+  return (result.kind === "described" ? result.raw.map((raw) => describe(raw)) : []).flatMap(
+    (described) => {
+      if (described.kind !== "handler") return [];
+      const { isolation, permissions } = described.description;
+      return [isolation === "inline" ? ALL_PERMISSIONS : permissions];
+    },
+  );
 }
 
 /** Runs the top levels of a group's files in one sandbox. */

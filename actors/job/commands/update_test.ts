@@ -57,7 +57,11 @@ Deno.test("update() changes the given fields, commits them as the job's body, an
     ...job.spec,
     ...rest,
     tags: tags!.slice(1),
-    retry: { ...job.spec.retry, ...retry },
+    retry: {
+      ...job.spec.retry,
+      ...retry,
+      inherited: ["backoff", "base", "factor", "max", "jitter", "on", "notOn"],
+    },
   });
   assert.equal(state.maxAttempts, 5);
   const { head, index } = plainJobBehaviour().encode(state);
@@ -90,7 +94,8 @@ Deno.test("update() of a job that runs or has ended is refused, with the remedy"
 });
 
 Deno.test("update() that changes nothing writes nothing (job.J16)", () => {
-  const job = jobIn("scheduled", { spec: specOf({ runAtMs: NOW_MS + 60_000 }) });
+  const first = jobIn("scheduled", { spec: specOf({ runAtMs: NOW_MS + 60_000 }) });
+  const job = update(first, { retry: { attempts: 3 } }, context).state;
   const same = {
     runAtMs: job.runAtMs,
     priority: 0,
@@ -108,14 +113,14 @@ Deno.test("update() of the retries counts past attempts, and leaves at least one
   assert.match(reply?.kind === "refused" ? reply.why : "", /the job has already had 2 attempts/);
 });
 
-Deno.test("update() of the retries makes them the job's own: its handler's rules no longer apply", () => {
+Deno.test("update() of a retry rule makes it the job's own, even with its handler's value", () => {
   const rules = { attempts: 9 };
   const job = jobIn("pending", { spec: specOf({ retry: handlerPolicy(rules) }), maxAttempts: 9 });
-  for (const attempts of [5, 3]) {
+  for (const attempts of [5, 3, 9]) {
     const { state } = update(job, { retry: { attempts } }, context);
-    assert.equal(withHandlerRules(state, rules).maxAttempts, attempts);
+    const later = withHandlerRules(state, { attempts: 20, base: 7 });
+    assert.deepEqual([later.maxAttempts, later.spec.retry.baseMs], [attempts, 7]);
   }
-  assert.equal(update(job, { retry: rules }, context).state, job);
 });
 
 Deno.test("update() of one bound of the delays moves the other where they would cross", () => {

@@ -142,7 +142,8 @@ export class ChildNewsDriver {
 
   /** Entries are told in any order, so the parent is read now, and again afterwards. The entry counts if it is gone. */
   async #judge(id: ActorId, entry: Extract<Item, { kind: "judged" }>): Promise<void> {
-    for (let told: boolean | undefined;;) {
+    let told: boolean | undefined;
+    for (;;) {
       const parent = await this.#read(entry.parent);
       const handled = parent === undefined ? told ?? entry.handled : verdictOn(id, parent);
       if (handled === undefined || handled === told) return;
