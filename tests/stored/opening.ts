@@ -92,8 +92,11 @@ async function assertGoesOn(client: Client): Promise<void> {
   );
   await ask(client, "POST /schedule/nightly/resume");
 
-  for (const id of ["dead", "broken%2Fa"]) {
-    await ask(client, `POST /job/${id}/retry`, { payload: { plan: [] } });
+  const repair = { payload: { plan: [] } };
+  // Its flow has compensated for it.
+  await ask(client, "POST /job/broken%2Fa/retry", repair, 409);
+  for (const [id, more] of [["dead", {}], ["broken%2Fa", { resumeFlow: true }]] as const) {
+    await ask(client, `POST /job/${id}/retry`, { ...repair, ...more });
     await become(client, `/job/${id}`, { state: "completed" });
   }
 }
