@@ -57,7 +57,7 @@ import { mapConcurrently } from "./concurrently.ts";
 import type { FlowWait } from "./in_flow/upfront_order.ts";
 import { type FlowOrder, orderOf, retryInOrder } from "./in_flow/in_order.ts";
 import { followUpOfPlan, GoingOn } from "./going_on/going_on.ts";
-import { type Plan, Planner } from "./going_on/planner.ts";
+import { mergedStops, type Plan, Planner } from "./going_on/planner.ts";
 import { flowOfId, isPlainRetry } from "./in_flow/outlook.ts";
 import { readNewParents } from "./in_flow/parent_results.ts";
 import { flowFollowUp, onceRetried, resumeFlows, retryInFlow } from "./in_flow/resume.ts";
@@ -326,6 +326,8 @@ class Jobs implements JobService {
     const { fromStep, atMs, followUp } = terms;
     const renewed = await readNewParents(this.#system, id, options);
     if (fromStep !== undefined) {
+      const unmet = await this.#repairKeptCalls(id, terms);
+      if (unmet !== undefined) return unmet;
       const deps = { ...this.#deps, ask: (message: JobMessage) => this.#ask(id, message) };
       return await rerunJob(deps, id, { ...asked, ...renewed, ...wait, fromStep, atMs, followUp });
     }
@@ -340,6 +342,17 @@ class Jobs implements JobService {
       ...wait,
       ...cleared,
     });
+  }
+
+  /** Before a rerun. They are built on nothing that it discards, so no harm is done if it then breaks off. */
+  async #repairKeptCalls(id: string, terms: RetryOptions): Promise<Unmet | undefined> {
+    const job = isJobId(id) && ownJob(await this.#system.read(id), terms.onBehalfOf ?? {});
+    if (!job) return undefined;
+    const planner = new Planner(this.#system, { ...terms, nowMs: this.#deps.clock.wallMs() });
+    const { stops } = await planner.belowRerun({ id: actorId(id), job });
+    if (stops.length === 0) return undefined;
+    const outcome = await this.#goingOn.retry({ stops: mergedStops(stops) }, askedBy(terms));
+    return Array.isArray(outcome) ? undefined : outcome;
   }
 
   async complete(id: string, request: CompletionRequest): Promise<CommandOutcome> {

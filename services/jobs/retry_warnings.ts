@@ -8,9 +8,10 @@ import { ownJob } from "../../actors/job/ownership.ts";
 import type { JobState } from "../../actors/job/state.ts";
 import { fanOutOfItem, itemIndexOf } from "../../actors/job/submitting/child_ids.ts";
 import { owesSignals, unreadByKey } from "../../actors/job/waits/key_signal_state.ts";
+import { FROM_START_RISK, whyNoRetry } from "../../actors/job/waits/undo.ts";
 import { type ActorId, actorId } from "../../runtime/ids.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
-import { hasFailed } from "./going_on/fan_out.ts";
+import { hasFailed, type Subject } from "./going_on/fan_out.ts";
 import type { Plan } from "./going_on/planner.ts";
 import { readParentResults } from "./in_flow/parent_results.ts";
 import { followerWarnings, stalePlanWarnings } from "./in_flow/stale_plan.ts";
@@ -50,13 +51,27 @@ export class RetryWarnings {
     return [
       ...plan.warnings,
       ...plan.repaired.has(id) ? [] : await this.#asParent(id, job),
-      ...(await Promise.all(plan.unrepaired.map((one) => this.#asParent(one.id, one.job, true))))
-        .flat(),
+      ...(await Promise.all(plan.unrepaired.map((one) => this.#ofChild(one, job)))).flat(),
       ...plan.ancestors.length > 0 ? [] : await this.#asItem(id, job),
       ...warningsOfStanding(await this.#standings.of(id, job)),
       ...await this.#asReceiver(id, job),
       ...warnings,
       ...await stalePlanWarnings(this.system, { id, job, followsParent }, this.terms),
+    ];
+  }
+
+  /** `retried` has failed for this child. After its undos, the child can't be repaired by itself. */
+  async #ofChild({ id, job }: Subject, retried: JobState): Promise<string[]> {
+    if (!this.terms.fromStep) return await this.#asParent(id, job, true);
+    if (retried.state !== "failed" || retried.waits?.undos === undefined) return [];
+    const mayFinish = whyNoRetry(job.waits) === null &&
+      (await readFanOutsWithFailures(this.system, id, job)).length === 0;
+    return mayFinish ? [] : [
+      `this rerun keeps a failed child job ${
+        JSON.stringify(job.spec.name)
+      }, whose undos or failed ` +
+      "items a retry doesn't get past. If the job fails for it again, rerun it from a step before " +
+      `that call, or use fromStart: true, which ${FROM_START_RISK}`,
     ];
   }
 

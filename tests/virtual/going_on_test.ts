@@ -277,3 +277,49 @@ Deno.test("a dry run says that ancestors go on, unless it has selected them", as
   assert.match(err, /also retries the ancestors.*other failed children/);
   assert.deepEqual([ran, (await orrery("retry-all --state failed --dry-run")).err], ["", ""]);
 });
+
+/** The child runs beside the step `book`, which is undone when the child fails. */
+const besideBooking: Body = (ctx, step) => Promise.all([ctx.call("middle"), step("book", "undo")]);
+
+for (const command of ["retry main", "retry-all --name main --yes"]) {
+  Deno.test(`a rerun repairs the fan-out of a failed child that it keeps: ${command}`, async () => {
+    const { orrery, state, keys } = await family(besideBooking, fanOut("aX"));
+    const { err } = await orrery("retry main");
+    assert.match(err, /except what ran beside "book", which stays.*fromStep: "book"/);
+    const { ran } = await orrery(`${command} --from-step book`);
+    assert.deepEqual(ran.split(",").sort(), ["book", "main", "middle", "send X"]);
+    assert.deepEqual([await state(), keys.count("send X")], ["completed", 1]);
+  });
+}
+
+Deno.test("a rerun doesn't repair the fan-out of a child that it discards", async () => {
+  const { orrery, state } = await family(async (ctx, step) => {
+    await step("book", "undo");
+    await ctx.call("middle");
+  }, fanOut("X"));
+  const { ran } = await orrery("retry main --from-step book");
+  assert.deepEqual([ran, await state()], ["book,load X,send X,middle,main", "completed"]);
+});
+
+Deno.test("a rerun after undos names the way on if it keeps a child that no retry can finish", async () => {
+  const middles: Body[] = [
+    async (ctx, step) => {
+      const { failed } = await ctx.callEach("leaf", ["X"]);
+      await step("report");
+      if (failed > 0) await fail();
+    },
+    async (ctx, step) => {
+      await step("reserve", "undo");
+      await step("pay");
+      await ctx.call("leaf", "X");
+    },
+  ];
+  for (const middle of middles) {
+    const { orrery, state } = await family(besideBooking, middle);
+    const { err } = await orrery("retry main --from-step book");
+    assert.match(err, /keeps a failed child.*"middle".*fromStart.*take back/);
+    assert.equal(await state(), "failed");
+    await orrery("retry main --from-start");
+    assert.equal(await state(), "completed");
+  }
+});

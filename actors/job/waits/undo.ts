@@ -180,7 +180,10 @@ export function whyNoRetry(waits: JobWaits | undefined): string | null {
   if (kept !== undefined) {
     return `${titleOf(first)} was undone, but ${JSON.stringify(kept)} came after it and was not, ` +
       "so a retry would build on an undone step. Finish the job's work by hand, or first take " +
-      `back what ${JSON.stringify(kept)} and any later work have done, and then ${rerun}. That ` +
+      `back what ${JSON.stringify(kept)} and any later work have done, except what ran beside ` +
+      `${
+        JSON.stringify(first.name)
+      }, which stays (a dry run lists what runs again). Then ${rerun}. That ` +
       "gives completed work and fan-outs new idempotency keys, while failed steps and calls keep theirs";
   }
   return undone !== undefined && undone.calls === undefined && hasUnfinishedCalls(waits)

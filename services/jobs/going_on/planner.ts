@@ -20,6 +20,8 @@ import { isOwn, ownJob } from "../../../actors/job/ownership.ts";
 import type { JobState } from "../../../actors/job/state.ts";
 import { fanOutOfItem } from "../../../actors/job/submitting/child_ids.ts";
 import { causesOf } from "../../../actors/job/waits/failed_calls.ts";
+import type { OpenWait } from "../../../actors/job/waits/state.ts";
+import { whyNoRetry } from "../../../actors/job/waits/undo.ts";
 import type { ActorId } from "../../../runtime/ids.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { isPlainRetry, Outlooks } from "../in_flow/outlook.ts";
@@ -29,6 +31,7 @@ import type { RetryOptions, Unmet } from "../requests.ts";
 import { entriesOf, follows } from "../rerun/entries.ts";
 import { Journal } from "../rerun/journal.ts";
 import { Obstacle } from "../rerun/obstacle.ts";
+import { readRerun } from "../rerun/rerun.ts";
 import { Standings } from "../standing.ts";
 import { refusalOfUndoneChild } from "../undone_child.ts";
 import { uniqueKeyForecast } from "../unique_retry.ts";
@@ -49,7 +52,7 @@ export interface Plan {
   readonly stops: readonly Stop[];
   /** The jobs whose fan-outs are repaired. */
   readonly repaired: ReadonlySet<ActorId>;
-  /** The failed children, at any depth, with fan-outs that the retry doesn't repair. */
+  /** The failed children, at any depth, with fan-outs that the retry doesn't repair, or whose undos rule out a retry. */
   readonly unrepaired: readonly Subject[];
   /** The topmost job, if it is in an ordinary flow. */
   readonly flowJob?: ActorId | undefined;
@@ -63,6 +66,8 @@ interface FanOuts {
   readonly stops: readonly Stop[];
   readonly unrepaired: readonly Subject[];
 }
+
+const NO_FAN_OUTS: FanOuts = { stops: [], unrepaired: [] };
 
 /** A job's ancestors that can go on, and why the next one can't. */
 interface Line {
@@ -107,7 +112,18 @@ export class Planner {
   async of(subject: Subject): Promise<Plan | Unmet> {
     if (isPlainRetry(this.terms)) return await this.#ofRetry(subject);
     const plan = await this.ofChange(subject);
-    return "kind" in plan ? plan : await this.#keyRefusalOf(subject) ?? plan;
+    if ("kind" in plan) return plan;
+    return await this.#keyRefusalOf(subject) ??
+      { ...plan, unrepaired: (await this.belowRerun(subject)).unrepaired };
+  }
+
+  /** A rerun retries the failed calls that it keeps, so these are their fan-outs. None, if it would be refused. */
+  async belowRerun({ id, job }: Subject): Promise<FanOuts> {
+    const { fromStep: wish, nowMs } = this.terms;
+    if (wish === undefined || causesOf(job).length === 0) return NO_FAN_OUTS;
+    const rerun = await readRerun(this.system, { id, job }, { wish, nowMs });
+    if ("kind" in rerun) return NO_FAN_OUTS;
+    return await this.#fanOutsOfCalls(causesOf({ ...job, waits: rerun.plan.waits }));
   }
 
   #keyRefusalOf(subject: Subject): Promise<Unmet | undefined> {
@@ -266,21 +282,26 @@ export class Planner {
   #fanOutsFrom(subject: Subject): Promise<FanOuts> {
     return this.#below.getOrInsertComputed(subject.id, async () => {
       if (await this.#repairOf(subject)) return { stops: [stopOf(subject, 0)], unrepaired: [] };
-      const [stops, unrepaired]: [Stop[], Subject[]] = [[], []];
       // After undos it gets new children.
       const isUndone = subject.job.state === "failed" && subject.job.waits?.undos !== undefined;
-      const children = isUndone ? [] : causesOf(subject.job).map(({ child }) => child!);
-      for await (const stored of readEach(this.system, children)) {
-        const job = ownJob(stored, this.terms.onBehalfOf ?? {});
-        if (job?.state !== "failed") continue;
-        const child = { id: stored.id, job };
-        const below = await this.#fanOutsFrom(child);
-        stops.push(...deeper(below.stops, 1));
-        unrepaired.push(...below.unrepaired);
-        if (job.waits?.itemPages && !await this.#repairOf(child)) unrepaired.push(child);
-      }
-      return { stops, unrepaired };
+      return isUndone ? NO_FAN_OUTS : await this.#fanOutsOfCalls(causesOf(subject.job));
     });
+  }
+
+  async #fanOutsOfCalls(calls: readonly OpenWait[]): Promise<FanOuts> {
+    const [stops, unrepaired]: [Stop[], Subject[]] = [[], []];
+    for await (const stored of readEach(this.system, calls.map(({ child }) => child!))) {
+      const job = ownJob(stored, this.terms.onBehalfOf ?? {});
+      if (job?.state !== "failed") continue;
+      const child = { id: stored.id, job };
+      const below = await this.#fanOutsFrom(child);
+      stops.push(...deeper(below.stops, 1));
+      unrepaired.push(...below.unrepaired);
+      if (whyNoRetry(job.waits) !== null || job.waits?.itemPages && !await this.#repairOf(child)) {
+        unrepaired.push(child);
+      }
+    }
+    return { stops, unrepaired };
   }
 }
 
