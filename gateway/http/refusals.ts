@@ -50,8 +50,13 @@ function refusedProblem(refused: Refused): Problem {
 
 /** The outcomes of all services by which nothing is known to have been done. */
 export type Unmet =
-  /** `state`: the one that does not allow it. */
-  | { readonly kind: "refused"; readonly why: string; readonly state?: string }
+  /** `state`: the one that does not allow it. `isTooEarly`: it is allowed once all nodes are upgraded. */
+  | {
+    readonly kind: "refused";
+    readonly why: string;
+    readonly state?: string;
+    readonly isTooEarly?: true;
+  }
   | Unanswered;
 
 /** Why nothing is known to have been done to the `thing` (a job, a schedule) that is called `id`. */
@@ -60,7 +65,8 @@ export function unmetProblem(outcome: Unmet, thing: string, id: string): Problem
     case "missing":
       return missing(thing, id);
     case "refused": {
-      const { why, state } = outcome;
+      const { why, state, isTooEarly } = outcome;
+      if (isTooEarly) return new Problem("not-ready", why);
       return new Problem("conflict", why, state === undefined ? {} : { members: { state } });
     }
     case "unreadable-record":

@@ -26,7 +26,7 @@ import { z } from "../../deps.ts";
 import { parseExact } from "../../runtime/json/numbers.ts";
 import { JsonPart } from "../../runtime/json/part.ts";
 import { checkExpires, duration, instant, jobId, userDefinedName } from "../schemas/fields.ts";
-import { invalid, type Problem } from "../http/problem.ts";
+import { invalid, Problem } from "../http/problem.ts";
 import { SHARED_KEY_CHARS_MAX } from "../limits.ts";
 import { exceedsBytes, utf8Bytes } from "../../runtime/json/text.ts";
 import type { Principal } from "../../services/access/permissions.ts";
@@ -351,6 +351,10 @@ export function isCopy({ delivery, retry }: JobTemplateRequest): boolean {
   return delivery !== undefined && RETRY_RULES.every((rule) => retry?.[rule] !== undefined);
 }
 
+function tooEarly(path: string): TemplateResult {
+  return { ok: false, errors: [{ path, message: NEEDS_UPGRADE, isTooEarly: true }] };
+}
+
 /** Fills in every default but those of the time. The payload's nesting must be bounded. */
 export function jobTemplate(own: JobTemplateRequest, defaults: JobDefaults): TemplateResult {
   const queue = own.queue ?? defaultQueue(own.name, defaults);
@@ -382,10 +386,10 @@ export function jobTemplate(own: JobTemplateRequest, defaults: JobDefaults): Tem
   }
   const exhausted = own.retry?.exhausted;
   if (exhausted !== undefined && defaults.allows?.("exhausted") === false) {
-    return refused("retry.exhausted", NEEDS_UPGRADE, "invalid");
+    return tooEarly("retry.exhausted");
   }
   if (own.idleTimeout !== undefined && defaults.allows?.("idleTimeout") === false) {
-    return refused("idleTimeout", NEEDS_UPGRADE, "invalid");
+    return tooEarly("idleTimeout");
   }
   const hasOwnDelivery = own.delivery === "at-least-once" &&
     (!defaults.mayBeShown || asksForRetries(retry) && !isCopy(own) ||
@@ -455,7 +459,9 @@ export function followsPriority(
 }
 
 /** The problem of a request that has passed its schema, and of which no job can be made. */
-export function templateProblem(errors: readonly FieldError[]): Problem {
+export function templateProblem(all: readonly FieldError[]): Problem {
+  const errors = all.filter(({ isTooEarly }) => !isTooEarly);
+  if (errors.length === 0) return new Problem("not-ready", invalid(all).detail);
   const isSize = !errors.some(({ path, code }) =>
     code === "invalid" || /(^|\.)(collect|sla)(\.|$)/.test(path)
   );

@@ -160,7 +160,8 @@ export class ScheduleParser {
       caller,
     });
     if (read instanceof Problem) {
-      return invalid(under("flow.", read.more.errors ?? []), read.kind);
+      const { errors } = read.more;
+      return errors === undefined ? read : invalid(under("flow.", errors), read.kind);
     }
     const { plan, naming } = read;
     if (naming.kind === "own") {

@@ -25,6 +25,8 @@ export interface FieldError {
   readonly code?: FieldCode | undefined;
   /** The allowed values, if the field must be one of a few. */
   readonly choices?: readonly string[] | undefined;
+  /** The field is right, but the version gate is closed for now. Clients don't get this mark. */
+  readonly isTooEarly?: true;
 }
 
 const MEANINGS = Object.entries(FIELD_CODES).map(([code, meaning]) => `\`${code}\`: ${meaning}.`);

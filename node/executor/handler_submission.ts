@@ -211,5 +211,5 @@ function traceOf({ traceparent }: CallOrigin): Submission["trace"] {
 
 function refusal(errors: readonly FieldError[]): SubmissionRefused {
   const texts = errors.map(({ path, message }) => path === "" ? message : `${path}: ${message}`);
-  return new SubmissionRefused(texts.join("; "));
+  return new SubmissionRefused(texts.join("; "), errors.every(({ isTooEarly }) => isTooEarly));
 }

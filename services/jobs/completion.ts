@@ -48,7 +48,10 @@ export async function prepareCompletion(
   if (job === undefined) return { kind: "missing" };
   const { state, finishedAtMs, startedAtMs, maxAttempts } = job;
   const refusal = (why: string): Unmet => ({ kind: "refused", state, why });
-  if (!versions.allows("completion")) return refusal(`completing a job by hand ${NEEDS_UPGRADE}`);
+  if (!versions.allows("completion")) {
+    const why = `completing a job by hand ${NEEDS_UPGRADE}`;
+    return { kind: "refused", state, why, isTooEarly: true };
+  }
   const receipt = key === undefined ? undefined : fingerprint(`${key} ${result}`);
   const ifRead = { finishedAtMs, startedAtMs, maxAttempts };
   const message = { kind: "complete", result, receipt, ifRead, ...asked } as const;

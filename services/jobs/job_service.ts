@@ -368,7 +368,8 @@ class Jobs implements JobService {
     const askedAtMs = this.#deps.clock.wallMs();
     if (changes.exhausted !== undefined && !this.#deps.versions.allows("exhausted")) {
       const state = (await this.get(id))?.job.state;
-      if (state) return { kind: "refused", state, why: `retry.exhausted ${NEEDS_UPGRADE}` };
+      const why = `retry.exhausted ${NEEDS_UPGRADE}`;
+      if (state) return { kind: "refused", state, why, isTooEarly: true };
     }
     const refusal = isJobId(id) && await refusalOfMove(this.#deps, id, { changes, ...asked });
     if (refusal) return refusal;

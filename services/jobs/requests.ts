@@ -64,6 +64,8 @@ export type Unmet =
     readonly isOutdated?: true;
     /** Of a rerun: the reason passes by itself. */
     readonly isTemporary?: true;
+    /** The version gate is closed for now. */
+    readonly isTooEarly?: true;
     readonly needless?: Needless;
   }
   | Unanswered;

@@ -19,7 +19,7 @@ export interface NodeVersion {
 /** As {@link VersionGate.allows}. */
 export type Allows = (feature: FeatureName) => boolean;
 
-/** The end of a refusal while the gate is closed. */
+/** The end of a refusal while the gate is closed. That must ask for another try: it may be closed only because a node starts. */
 export const NEEDS_UPGRADE =
   "can't be used until every node of the cluster has been upgraded: see orrery nodes";
 

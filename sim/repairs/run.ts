@@ -162,11 +162,7 @@ class World extends WholeWorld {
       : ["/job", { ...requestOf(what), delay: delayMs }];
     await delay(atMs, { clock });
     for (;;) {
-      const answer = await balancer.ask(path, JSON.stringify({ id, ...request }), REQUEST_MS)
-        // A node refuses new options while it doesn't know the versions of the others.
-        .catch((error: Error) =>
-          /has been upgraded/.test(error.message) ? undefined : Promise.reject(error)
-        );
+      const answer = await balancer.ask(path, JSON.stringify({ id, ...request }), REQUEST_MS);
       if (answer !== undefined && (answer.status < 300 || answer.status === 409)) break;
       await delay(200, { clock });
     }

@@ -1,0 +1,65 @@
+/** What is refused until all nodes are known to be upgraded is no wrong request: whoever has asked tries again. */
+import assert from "node:assert/strict";
+import { OPEN_GATE } from "../../services/versions/version_gate.ts";
+import { rerunNode } from "../support/rerun_node.ts";
+
+const HOLD = { exhausted: "hold" } as const;
+
+/** Closes the gate of every node without a cluster, as that of a starting one is. */
+function closedGate(): Disposable {
+  OPEN_GATE.allows = () => false;
+  return { [Symbol.dispose]: () => void Reflect.deleteProperty(OPEN_GATE, "allows") };
+}
+
+Deno.test("a request that needs the gate gets 503 until it opens, unless it is also wrong", async () => {
+  const { send, start } = rerunNode({}, () => ({ main: () => null }));
+  await start(null, { id: "later", delay: "1h" });
+  const ask = async (line: string, body: object) => {
+    const [method = "", path] = line.split(" ");
+    const headers = { "content-type": "application/json" };
+    const init = { method, headers, body: JSON.stringify(body) };
+    const response = await send(`http://localhost${path}`, init);
+    const { detail } = await response.json();
+    return { status: response.status, detail, waits: response.headers.has("retry-after") };
+  };
+  const job = { name: "main", retry: HOLD };
+  const requests: [string, object][] = [
+    ["POST /job", job],
+    ["POST /job", { name: "main", idleTimeout: "1m" }],
+    ["POST /flow", { jobs: [{ job }] }],
+    ["POST /schedule", { every: "1d", job }],
+    ["POST /schedule", { every: "1d", flow: { jobs: [{ job }] } }],
+    ["PATCH /job/later", { retry: HOLD }],
+    ["POST /job/later/complete", { result: 1 }],
+  ];
+  {
+    using _gate = closedGate();
+    for (const [line, body] of requests) {
+      const { status, detail, waits } = await ask(line, body);
+      assert.deepEqual([status, waits], [503, true], `${line}: ${detail}`);
+      assert.match(detail, /until every node of the cluster has been upgraded/);
+    }
+    const wrong = { key: "b", job: { name: "main", retention: "1m" } };
+    const { status, detail } = await ask("POST /flow", { jobs: [{ job }, wrong] });
+    assert.match(`${status} ${detail}`, /^400 jobs\[1\]\.job\.retention/);
+  }
+  for (const [line, body] of requests) {
+    const { status, detail } = await ask(line, body);
+    assert.ok(status < 300, `${line}: ${detail}`);
+  }
+});
+
+Deno.test("a job whose child needs the gate doesn't fail for good", async () => {
+  const { start, pass } = rerunNode({}, () => ({
+    main: (ctx) => ctx.call("child", null, { retry: HOLD }),
+    child: () => null,
+  }));
+  const startTooEarly = async () => {
+    using _gate = closedGate();
+    return await start();
+  };
+  const job = await startTooEarly();
+  assert.match((await job.get()).error!.message, /has been upgraded/);
+  await pass("1h");
+  assert.equal((await job.get()).state, "completed");
+});
