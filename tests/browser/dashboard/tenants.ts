@@ -83,12 +83,13 @@ export const TENANT_STEPS: Record<string, Step> = {
     assert.equal((await client.counts()).total, 0);
   },
 
-  async "a trigger beside an unfinished run is refused"({ page, url, client }) {
+  async "a trigger beside an unfinished run is refused"({ page, url, client, complaints }) {
     const job = { name: "absent" };
     await send(client, "PUT /schedule/yearly", { cron: "0 0 1 1 *", overlap: "skip", job });
     await send(client, "POST /schedule/yearly/trigger", undefined);
     await page.goto(`${url}/#/schedules/yearly`);
     await page.getByRole("button", { name: "Trigger now" }).click();
     await page.getByText('overlap "skip" allows one run at a time').waitFor();
+    assert.match(complaints.splice(0).join(), /^[^,]*status of 409[^,]*\/trigger$/);
   },
 };
