@@ -17,8 +17,8 @@ import { PLAIN_SUBMISSIONS, plainQueueCache } from "../../services/testing/wirin
 const ID = actorId("late");
 const unique = { key: "k" };
 
-/** The key is reserved for the job, whose insert has timed out. It takes effect with `arrive`. */
-async function setup() {
+/** The key is reserved for the job, whose insert has timed out, or is slow. It takes effect with `arrive`. */
+async function setup({ timesOut = true } = {}) {
   const runs: unknown[] = [];
   const handlers = [defineJob({ name: "work", run: (_, payload) => void runs.push(payload) })];
   const world = makeWorld({ handlers, config: {}, startMs: Date.parse("2027-01-01T00:00:00Z") });
@@ -34,8 +34,8 @@ async function setup() {
   system.createAll = (drafts, done) => {
     if (drafts.every(({ id }) => id !== ID)) return createAll(drafts, done);
     system.createAll = createAll;
-    insert = () => createAll(drafts, () => {});
-    drafts.forEach((_, at) => done(at, new Error("timed out")));
+    insert = () => createAll(drafts, timesOut ? () => {} : done);
+    if (timesOut) drafts.forEach((_, at) => done(at, new Error("timed out")));
   };
   const submissions = new UnorderedSubmissions({
     ...PLAIN_SUBMISSIONS,
@@ -47,15 +47,13 @@ async function setup() {
   });
   const gate = { mode: "unique", ...unique, windowMs: null, onConflict: "reject" } as const;
   const spec = specOf({ name: "work", payload: '"late"', runAtMs: time.nowMs });
-  await Promise.all([
-    assert.rejects(submitOne(submissions, { spec, naming: { kind: "gated", gate, id: ID } })),
-    time.pass("3s"),
-  ]);
+  const submitted = submitOne(submissions, { spec, naming: { kind: "gated", gate, id: ID } });
+  await Promise.all([timesOut && assert.rejects(submitted), time.pass("3s")]);
   const arrive = async () => {
     insert();
     await time.pass("1s");
   };
-  return { client, time, system, store: world.store, runs, arrive };
+  return { client, time, system, store: world.store, runs, arrive, submitted };
 }
 
 Deno.test("a late job runs if no other has taken its key, which is then free again", async () => {
@@ -67,6 +65,17 @@ Deno.test("a late job runs if no other has taken its key, which is then free aga
     assert.deepEqual(runs, ["late"]);
     await client.submit("work", "next", { unique });
   }
+});
+
+Deno.test("a slow insert keeps its job, instead of deleting it and creating another", async () => {
+  const { client, time, system, runs, arrive, submitted } = await setup({ timesOut: false });
+  const reservedAtMs = time.nowMs;
+  await time.pass("5s");
+  await arrive();
+  assert.equal((await submitted).kind, "accepted");
+  assert.ok((await system.read(ID))!.createdAtMs < reservedAtMs);
+  assert.deepEqual(runs, ["late"]);
+  await client.submit("work", "next", { unique });
 });
 
 Deno.test("a late job is deleted if another has taken its key", async () => {

@@ -2,8 +2,8 @@
  * NamedAdmission: gives a unique key to a job with an id of its own, in three commits (unique.Q8).
  *
  * Intuition: if this node dies after the first, the reservation runs out. If it dies after the second, the key finds the
- * job and releases it. A job that is stored too late for that is left to its outbox entry
- * (actors/unique/late_job_driver.ts).
+ * job and releases it. A job that is stored too late for that gets the key again unless another has taken it. If its
+ * submitter has gone, its outbox entry does that (actors/unique/late_job_driver.ts).
  * @module
  */
 import { isBlockedBy } from "../../../actors/job/blockers.ts";
@@ -14,6 +14,8 @@ import type { JobSpec } from "../../../actors/job/spec.ts";
 import { draftOfChildNews } from "../../../actors/job/waits/outbox.ts";
 import type { OutboxMessage } from "../../../actors/outbox/outbox.ts";
 import {
+  decodeUniqueKey,
+  readHolderOf,
   UNIQUE_KEY_KIND,
   uniqueKeyId,
   type UniqueKeyMessage,
@@ -60,10 +62,11 @@ export async function admitNamed(
   const nowMs = clock.wallMs();
   const key = system.ref<UniqueKeyMessage, UniqueKeyReply>(UNIQUE_KEY_KIND, uniqueKeyId(hash));
   const claim = ids.next(nowMs);
+  const named = { ...holder, jobId: id, claim };
   const reserved = await askForKey(deps, { hash, found }, {
     kind: "readmit",
     ...found.read,
-    holder: { ...holder, jobId: id, claim, stage: "reserved", reservedAtMs: nowMs },
+    holder: { ...named, stage: "reserved", reservedAtMs: nowMs },
   });
   if (reserved.kind !== "replied") return reserved.kind === "missing" ? "outrun" : "busy";
   if (reserved.reply.kind !== "admitted") return "outrun";
@@ -74,12 +77,34 @@ export async function admitNamed(
   const stored = await key.ask({ kind: "stored", claim });
   if (stored.kind !== "replied" && stored.kind !== "missing") throw noAnswer(stored.kind);
   const isLate = stored.kind === "missing" || stored.reply.kind !== "admitted";
-  if (isLate && await withdraw(deps, id)) return "outrun";
+  const hasLostKey = isLate && !await reclaim(deps, { hash, spec, id }, named);
+  if (hasLostKey && await withdraw(deps, id)) return "outrun";
   if (isFree) system.ref<OutboxMessage, never>(entry.kind, entry.id).tell({ kind: "told" });
   if (outcome.kind !== "accepted" || holder.after !== undefined) return outcome;
   const released = { ...outcome.record.job, waiting: null };
   const place = { id, version: outcome.record.version, shard: system.shardOf(id) };
   return { kind: "accepted", record: recordOfState(released, place, { nowMs, queues }) };
+}
+
+/** Gets a late job its key after all. False: the key no longer names its id. */
+async function reclaim(
+  deps: SubmissionDeps,
+  { hash, spec, id }: { readonly hash: string; readonly spec: JobSpec; readonly id: ActorId },
+  named: KeyHolder,
+): Promise<boolean> {
+  const keyId = uniqueKeyId(hash);
+  const stored = await deps.system.read(keyId);
+  const present = stored && decodeUniqueKey(stored).holder;
+  if (present?.jobId !== id) return false;
+  // Otherwise another try has released the job, or somebody has ended it.
+  if (!await isStranded(deps, id, spec)) return true;
+  const asked = await deps.system.ref<UniqueKeyMessage, UniqueKeyReply>(UNIQUE_KEY_KIND, keyId).ask(
+    present.stage === undefined
+      ? { kind: "readmit", ...readHolderOf(present), holder: { ...named, stage: "stored" } }
+      : { kind: "stored", claim: present.claim! },
+  );
+  if (asked.kind !== "replied") throw noAnswer(asked.kind);
+  return asked.reply.kind === "admitted" || await reclaim(deps, { hash, spec, id }, named);
 }
 
 /** Tells whether an earlier try has stored the job too late for its reservation, and died. */
