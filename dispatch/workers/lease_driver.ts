@@ -54,6 +54,7 @@ import type { WorkerRegistry } from "./registry_driver.ts";
 import type { Trial } from "./trials_driver.ts";
 import {
   exceededAfter,
+  isProgress,
   limitsOf,
   type TimeLimits,
   timeoutError,
@@ -75,13 +76,6 @@ const NOT_CANCELLED: Verdict = {
 
 function neverBegan(message: string): Extract<AttemptOutcome, { kind: "interrupted" }> {
   return { kind: "interrupted", error: { name: "AttemptInterrupted", message }, begun: false };
-}
-
-/** Tells whether the report begins its attempt's `idleTimeout` anew. */
-function isProgress(report: Report): boolean {
-  return report.kind === "wait"
-    ? report.request.kind === "cursor"
-    : report.kind === "step" || report.kind === "checkpoint" || report.kind === "progress";
 }
 
 export const NOT_RECEIVED = neverBegan(
@@ -348,7 +342,7 @@ export class Lease implements Execution {
   report(report: Report, key: WorkerKey, answer: OnVerdict): void {
     const { reports } = this.#host;
     const attempt = this.order.key;
-    if (isProgress(report)) this.#noteProgress();
+    if (isProgress(report.kind === "wait" ? report.request : report)) this.#noteProgress();
     switch (report.kind) {
       case "end":
         return this.#endAsReported(report, key, answer);

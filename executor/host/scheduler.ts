@@ -17,6 +17,7 @@
  * Not here: detecting what hangs (watchdog.ts), sandboxes and messages (sandbox_link.ts).
  * @module
  */
+import { isProgress } from "../../actors/job/attempt/time_limits.ts";
 import { ChurnMap } from "../../runtime/memory/churn_map.ts";
 import { unreachable } from "../../runtime/fault.ts";
 import type {
@@ -427,7 +428,9 @@ export class HostScheduler {
     }
     const attempt = sandbox?.attempts.get(slot);
     if (!attempt || attempt.place?.sequence !== sequence) return;
-    if (isProgress(report)) attempt.progressAtMs = this.#nowMs;
+    if (isProgress(report.kind === "wait" ? report.asked : report)) {
+      attempt.progressAtMs = this.#nowMs;
+    }
     if (report.kind === "silent-fetch") return void (attempt.hasSilentFetch = true);
     if (report.kind !== "ended") return this.#report(attempt, report);
     const { stopping, order } = attempt;
@@ -470,13 +473,6 @@ export class HostScheduler {
     const { ticket } = attempt.order;
     this.emit({ kind: "tell", event: { kind: "said", ticket, report } });
   }
-}
-
-/** Tells whether the report begins its attempt's `idleTimeout` anew. */
-function isProgress(report: SandboxEvent[2]): boolean {
-  return report.kind === "wait"
-    ? report.asked.kind === "cursor"
-    : report.kind === "step" || report.kind === "checkpoint" || report.kind === "progress";
 }
 
 function explained({ hasSilentFetch }: HostedAttempt, outcome: AttemptOutcome): AttemptOutcome {

@@ -24,6 +24,11 @@ export type Exceeded = "timeout" | "idle";
 
 export const NO_LIMITS: TimeLimits = { timeoutMs: null };
 
+/** Tells whether this report, or the request in a report `wait`, begins its attempt's `idleTimeout` anew. */
+export function isProgress({ kind }: { readonly kind: string }): boolean {
+  return kind === "step" || kind === "checkpoint" || kind === "cursor" || kind === "progress";
+}
+
 /** The limits of an attempt (job.TL1). A worker's `job.timeoutMs` may also be that of its handler. */
 export function limitsOf(job: TimeLimits, handler: TimeLimits = NO_LIMITS): TimeLimits {
   const timeoutMs = job.timeoutMs ?? handler.timeoutMs;
