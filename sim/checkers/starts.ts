@@ -44,14 +44,20 @@ export const startedAsCommitted: Checker = {
   name: "started-as-committed",
   proves:
     "an attempt is ordered once, begun once, and only while its start is the job's committed state (promise.P6)",
-  watch: ({ fail, ledger, time }) => {
+  watch: ({ fail, ledger, time, storeWall }) => {
     const robbed = new TakenOverShards(ledger);
     // A process whose session lapses also loses the attempts that it runs for other owners.
     const lapsedAtMs = new Map<string, number>();
+    // One that owns no shard loses none, so only its session tells.
+    const sessions = new Map<string, number>();
     return {
       see: (event) => {
         const victim = robbed.see(event);
         if (victim !== undefined) lapsedAtMs.set(victim, time.nowMs);
+        if (event.kind === "session") sessions.set(event.boot, event.untilMs);
+        for (const [boot, untilMs] of event.kind === "moved" ? sessions : []) {
+          if (untilMs > 0 && untilMs <= storeWall.nowMs()) lapsedAtMs.set(boot, time.nowMs);
+        }
         if (event.kind !== "ordered" && event.kind !== "begun") return;
         const { jobId, token, attempt } = keyOf(event);
         const running = ledger.committed(jobId)?.job.running;

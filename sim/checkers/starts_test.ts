@@ -117,6 +117,21 @@ Deno.test("started-as-committed accepts a late call for another owner only after
   assert.deepEqual([late("before"), late("after"), late("after", [])], [1, 0, 1]);
 });
 
+Deno.test("started-as-committed accepts a late call of a process without shards only if its session has lapsed", () => {
+  const late = (sessionMs: number) => {
+    const run = new CheckerFixture(startedAsCommitted);
+    run.insert();
+    run.tell({ kind: "session", boot: BOOT, untilMs: run.wall.nowMs() + sessionMs });
+    run.move(ARMED);
+    run.order("t1");
+    run.time.nowMs += 3_000;
+    run.move({ state: "pending", running: null, attempts: [LOST] });
+    run.begin("t1");
+    return run.failures.length;
+  };
+  assert.deepEqual([late(3_001), late(3_000)], [1, 0]);
+});
+
 Deno.test("cancelled catches a call of the handler after a confirmed cancellation", () => {
   const run = new CheckerFixture(cancelled);
   run.insert();
