@@ -30,7 +30,14 @@ import { afterNewWaits } from "./failed_calls.ts";
 import type { Rerun } from "../attempt/attempt.ts";
 import type { JobMessage, JobReply } from "../messages.ts";
 import type { JobState } from "../state.ts";
-import { type JobPatch, type JobStep, refused, transitionTo, unchanged } from "../step.ts";
+import {
+  type JobPatch,
+  type JobStep,
+  refused,
+  transitionTo,
+  unchanged,
+  withState,
+} from "../step.ts";
 import { WaitsChange } from "./change.ts";
 import { beginChildren } from "./children.ts";
 import { endRenewal, withRenewalBegun } from "./renewal.ts";
@@ -211,6 +218,10 @@ export function resume(job: JobState, nowMs: number, start: (job: JobState) => J
   const woken = { ...job, waits: { ...change.waits, suspended: undefined } };
   const step = start(woken);
   if (step.state === woken) return unchanged(job, step.reply);
+  const tookSignal = change.waits.readByKey !== job.waits?.readByKey;
+  if (tookSignal && step.state.running === null && job.spec.sla.cancelAfterMs !== undefined) {
+    return withState(step, { ...step.state, waits: job.waits! }); // (waits.KS6)
+  }
   const { carries } = change;
   return carries === undefined ? step : { ...step, carries };
 }
