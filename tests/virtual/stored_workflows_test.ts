@@ -86,7 +86,9 @@ async function upgraded(history: readonly (readonly Json[] | string)[], run: Run
     after,
     /** Checks that the job is held, with this change. */
     async held(message: RegExp, change?: string) {
-      const { state, error } = await after("5m");
+      let { state, error } = await after("5m");
+      // A held job is tried again at random moments.
+      while (state === "running") ({ state, error } = await after("1s"));
       assert.deepEqual([state, error?.name], ["retrying", "ReplayMismatchError"]);
       assert.match(error!.message, message);
       assert.match(error!.message, PAGE);
