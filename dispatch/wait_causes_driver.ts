@@ -22,6 +22,8 @@ export type WaitCause =
   | { readonly kind: "owner"; readonly silent: readonly string[] }
   /** All of its workers are paused; or some are, and the others are busy. */
   | { readonly kind: "paused-workers" | "other-workers"; readonly hasProbation?: true }
+  /** All of its workers would ignore the idempotency keys that it keeps. */
+  | { readonly kind: "old-workers" }
   | { readonly kind: "shortage"; readonly shortage: string }
   /** It is a suspect, of which one worker runs only so many at once. */
   | { readonly kind: "suspect"; readonly groupSize: number };

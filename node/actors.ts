@@ -43,6 +43,7 @@ export interface ActorsOptions extends
     | "cancelAfterOf"
     | "requiresKey"
     | "mayMarkHandled"
+    | "mayKeepKeys"
     | "failureJobOf"
   >,
   Pick<DispatcherOptions, "chance" | "slots" | "histories" | "traceDispatch" | "pauses"> {
@@ -153,6 +154,7 @@ export function hostActors(options: ActorsOptions): NodeActors {
     cancelAfterOf: options.cancelAfterOf,
     requiresKey: options.requiresKey,
     mayMarkHandled: options.mayMarkHandled,
+    mayKeepKeys: options.mayKeepKeys,
     failureJobOf: options.failureJobOf,
   };
   host.register({

@@ -156,7 +156,9 @@ export class FlowDriver {
       ...(by !== undefined && { by }),
     };
     this.options.sendToJob(jobId, message, (settled) => {
-      // A job that refuses is already running, or completed. After any other outcome the flow gets no answer, and asks
+      const reply = settled.kind === "handled" ? settled.reply : undefined;
+      if (reply?.kind === "refused" && reply.isTooEarly) return;
+      // Any other job that refuses is already running, or completed. After any other outcome the flow gets no answer, and asks
       // again.
       const outcome = isMissing(settled) ? "gone" : settled.kind === "handled" ? "runs" : null;
       if (outcome !== null) this.options.send(flow.id, { kind: "retried", run, node, outcome });

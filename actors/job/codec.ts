@@ -22,6 +22,7 @@ export {
   HANDLER_LANE_LABELS,
   handlerOfLane,
   isAtMostOnceLane,
+  isKeptKeysLane,
   isListLane,
   isPurged,
   keyOfLane,

@@ -495,6 +495,8 @@ export type JobReply =
     readonly isUndone?: true;
     /** To `rerun`: the job has another version. */
     readonly isOutdated?: true;
+    /** To `retry`: it is allowed once all nodes are upgraded. */
+    readonly isTooEarly?: true;
   }
   /** It does not belong to those for whom the sender acts. */
   | { readonly kind: "missing" };

@@ -6,6 +6,7 @@ import type { ReducerContext } from "../../runtime/actor/behaviour.ts";
 import { unreachable } from "../../runtime/fault.ts";
 import { goAhead, takeTurn } from "../order/turns.ts";
 import { isBlockedBy } from "./blockers.ts";
+import { earlyRetry } from "./commands/early_retry.ts";
 import { collect, hasMoreItems } from "./collect/additions.ts";
 import { failKeylessList } from "./collect/required_key.ts";
 import { amend } from "./commands/amend.ts";
@@ -149,8 +150,11 @@ export function receive(
       return withTombstone(complete(job, message, context), job, context);
     case "revoke":
       return revoke(job, context);
-    case "retry":
+    case "retry": {
+      const early = earlyRetry(job, message, terms);
+      if (early !== undefined) return unchanged(job, early);
       return outdatedRetry(job, message, context) ?? retry(job, context, message);
+    }
     case "copy-history":
       return copyHistory(job, message, context);
     case "rerun":

@@ -24,7 +24,7 @@ import type { ExecutorPlace, RefusedRetries, RunEffect } from "./messages.ts";
 import { hasList } from "./collect/list.ts";
 import { cancelAtMs } from "./deadlines/cancel_time.ts";
 import { isHeld } from "./failure/hold.ts";
-import { laneOf } from "./stored/indexing.ts";
+import { isKeptKeysLane, laneOf } from "./stored/indexing.ts";
 import { budgetOf, hasHandlerRules } from "./retry_policy.ts";
 import { wasPostponed } from "./attempt/postponement.ts";
 import { type AssignedWorker, type JobState, lateFromMs, type RunningAttempt } from "./state.ts";
@@ -96,6 +96,10 @@ export function start(
   }
   if (job.runAtMs > context.nowMs + armAheadMs) return refused(job, "it is not due yet");
   if (remote !== undefined && job.waiting !== "handler") return refused(job, "it was changed");
+  if (remote !== undefined && job.waits?.otherStepsKey && !isKeptKeysLane(lane ?? "")) {
+    // That worker was chosen for another lane. The commit puts the job into its own (worker.WP2).
+    return transitionTo(job, { state: "pending" }, context);
+  }
   const lacksHandler = remote === undefined &&
     !hasHandler(job.spec.name, slot.executor, hasList(job.spec));
   if (lacksHandler || isPaused(job.spec)) return inHandlerLane(job, context.nowMs);

@@ -7,6 +7,7 @@ import type { NodeSettings } from "../node_settings.ts";
 import type { ReservationTerms } from "../order/reservations.ts";
 import type { DeclaredCancelAfter } from "./deadlines/declared_deadline.ts";
 import type { RequiredKeyTerms } from "./collect/required_key.ts";
+import type { EarlyRetryTerms } from "./commands/early_retry.ts";
 import type { EndTerms } from "./ending.ts";
 import type { JobEvents } from "./events.ts";
 import type { OnFailureTerms } from "./failure/on_failure.ts";
@@ -18,7 +19,14 @@ import type { HandledTerms } from "./waits/handled.ts";
 import type { IsForWorkers } from "./worker_lanes.ts";
 
 export interface JobTerms
-  extends StartTerms, EndTerms, RequiredKeyTerms, ReservationTerms, HandledTerms, OnFailureTerms {
+  extends
+    StartTerms,
+    EndTerms,
+    RequiredKeyTerms,
+    ReservationTerms,
+    HandledTerms,
+    OnFailureTerms,
+    EarlyRetryTerms {
   readonly settings: NodeSettings;
   /** The message for a job that is being woken, which says who runs it; undefined: this node does. */
   readonly startOf: (id: ActorId) => StartMessage | undefined;

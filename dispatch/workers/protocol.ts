@@ -255,6 +255,8 @@ export interface JobKind {
   readonly name: string;
   /** They are lists, and only some workers of their handler declare `collect`. */
   readonly needsCollect?: true | undefined;
+  /** They have `otherStepsKey`, and only some workers of their handler obey that. */
+  readonly keepsKeys?: true | undefined;
 }
 
 /** The jobs of a kind that a node has ready. */
@@ -289,8 +291,17 @@ export function isAtMostOnce({ needsNewPoll, level }: DueJobs): boolean {
   return needsNewPoll === true && !level;
 }
 
+/** Tells whether the worker has a library of 0.10.0, which would give the steps of a job with `otherStepsKey` other keys. */
+export function ignoresKeptKeys({ sdk }: WorkerInfo): boolean {
+  return /^orrery-(?:js|python|go)\/0\.10\./.test(sdk ?? "");
+}
+
 /** Tells whether the worker takes such jobs. */
-export function takes(worker: WorkerInfo, { queue, name, needsCollect }: JobKind): boolean {
+export function takes(
+  worker: WorkerInfo,
+  { queue, name, needsCollect, keepsKeys }: JobKind,
+): boolean {
+  if (keepsKeys && ignoresKeptKeys(worker)) return false;
   if (needsCollect && handlerOf(worker, name)?.options?.collect === undefined) return false;
   const { fallback, queues, key } = worker;
   const isCommand = isCommandName(name) && (fallback || isControlHandler({ name, queue }));

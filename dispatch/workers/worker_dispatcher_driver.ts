@@ -120,7 +120,9 @@ export class WorkerDispatcher {
   /** Why such jobs wait although their limits have room. */
   causeOf(lane: string, name: string): WaitCause | undefined {
     const pool = this.#pools.ofLane(lane, name);
-    if (pool === undefined) return undefined;
+    if (pool === undefined) {
+      return this.#pools.awaitsUpgrade(lane, name) ? { kind: "old-workers" } : undefined;
+    }
     const groupSize = this.#options.trials.groupSizeOf(pool.jobs);
     if (groupSize < Infinity) return { kind: "suspect", groupSize };
     return { kind: "worker", ...(pool.probations && { hasProbation: true }) };

@@ -5,16 +5,23 @@
  * take are one pool, so a worker has few pools however many handlers it has. Jobs that not every poll may get have pools
  * of their own: at-most-once jobs, suspects by their level, and those with which a worker is on probation.
  *
- * Invariant: worker.WP1. While a connected worker declares `collect` for a kind, its lists go only to workers that do.
+ * Invariants: worker.WP1. While a connected worker declares `collect` for a kind, its lists go only to workers that do.
+ * worker.WP2. A job with `otherStepsKey` never goes to a library that ignores it.
  * @module
  */
-import { isAtMostOnceLane, isListLane, levelOfLane, queueOfLane } from "../../actors/job/codec.ts";
+import {
+  isAtMostOnceLane,
+  isKeptKeysLane,
+  isListLane,
+  levelOfLane,
+  queueOfLane,
+} from "../../actors/job/codec.ts";
 import { fnv1a } from "../../runtime/ids.ts";
 import { baseLane, isLargeLane, laneWithoutKey } from "../../runtime/snapshot.ts";
 import type { TakersOf } from "./failure_streaks.ts";
 import { POLL_ATTEMPTS_MAX } from "./limits.ts";
 import type { Probation } from "./probation.ts";
-import { type DueJobs, type JobKind, takes, type WorkerInfo } from "./protocol.ts";
+import { type DueJobs, ignoresKeptKeys, type JobKind, takes, type WorkerInfo } from "./protocol.ts";
 
 /** Pairs of queue and handler whose pools are remembered; beyond it they are found anew. */
 const KINDS_KEPT_MAX = 32_768;
@@ -128,6 +135,13 @@ export class WorkerPools {
     };
   }
 
+  /** Tells whether workers would take the jobs of that lane, but none of them obeys their keys. */
+  awaitsUpgrade(lane: string, name: string): boolean {
+    if (!isKeptKeysLane(lane)) return false;
+    const fleets = this.#fleetsFor({ queue: queueOfLane(lane) ?? "", name });
+    return fleets.length > 0 && fleets.every(({ worker }) => ignoresKeptKeys(worker));
+  }
+
   /** Undefined: the worker takes no jobs now. */
   fleetOf(workerId: string): Fleet | undefined {
     return this.#members.get(workerId)?.fleet;
@@ -154,9 +168,13 @@ export class WorkerPools {
     return [...this.#fleets.values()].filter(({ worker }) => takes(worker, jobs));
   }
 
-  /** (worker.WP1) */
   #narrowed(lane: string, all: Takers): Takers {
-    if (!isListLane(lane)) return all;
+    const able = isKeptKeysLane(lane) ? keepingKeys(all) : all;
+    return isListLane(lane) ? this.#collecting(able) : able;
+  }
+
+  /** (worker.WP1) */
+  #collecting(all: Takers): Takers {
     const jobs = { ...all.jobs, needsCollect: true } as const;
     const fleets = all.fleets.filter(({ worker }) => takes(worker, jobs));
     const isDeclared = fleets.length > 0 ||
@@ -189,7 +207,7 @@ export class WorkerPools {
     const taken = worker.fallback ? { fallback: worker.key.handlers } : names;
     const signature = JSON.stringify(
       [taken, worker.queues?.toSorted(), worker.key.namespaces, ...collectingIn(worker)],
-    );
+    ) + (ignoresKeptKeys(worker) ? " old" : "");
     const known = this.#fleets.get(signature);
     const fleet = known ??
       { id: `f${fnv1a(signature)}`, number: ++this.#made, signature, worker, slots: 0 };
@@ -212,6 +230,13 @@ export class WorkerPools {
     if (!this.#pools.has(name)) this.#pools.set(name, { name, jobs, fleets });
     return this.#pools.get(name);
   }
+}
+
+/** (worker.WP2) */
+function keepingKeys(all: Takers): Takers {
+  const jobs = { ...all.jobs, keepsKeys: true } as const;
+  const fleets = all.fleets.filter(({ worker }) => takes(worker, jobs));
+  return fleets.length < all.fleets.length ? { jobs, fleets } : all;
 }
 
 function plusSlots(sum: number, { slots }: Fleet): number {

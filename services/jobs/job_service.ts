@@ -15,6 +15,7 @@ import { type RetryRules, withHandlerRules } from "../../actors/job/retry_policy
 import type { JobAmendment, JobChanges } from "../../actors/job/spec.ts";
 import { type JobStateName, LOG_STREAM } from "../../actors/job/state.ts";
 import { isChildId } from "../../actors/job/submitting/child_ids.ts";
+import { earlyRetry } from "../../actors/job/commands/early_retry.ts";
 import { ownJob } from "../../actors/job/ownership.ts";
 import { decodeQueue, draftOfQueue, QUEUE_KIND, queueId } from "../../actors/queue/behaviour.ts";
 import {
@@ -325,11 +326,18 @@ class Jobs implements JobService {
     if (refusal !== undefined) return refusal;
     const { fromStep, atMs, followUp } = terms;
     const renewed = await readNewParents(this.#system, id, options);
+    const mayKeepKeys = () => this.#deps.versions.allows("keptKeys");
     if (fromStep !== undefined) {
       const unmet = await this.#repairKeptCalls(id, terms);
       if (unmet !== undefined) return unmet;
-      const deps = { ...this.#deps, ask: (message: JobMessage) => this.#ask(id, message) };
+      const ask = (message: JobMessage) => this.#ask(id, message);
+      const deps = { ...this.#deps, mayKeepKeys, ask };
       return await rerunJob(deps, id, { ...asked, ...renewed, ...wait, fromStep, atMs, followUp });
+    }
+    if (!mayKeepKeys() && isJobId(id)) {
+      const job = ownJob(await this.#system.read(id), terms.onBehalfOf ?? {});
+      const early = job && earlyRetry(job, terms, { mayKeepKeys });
+      if (early !== undefined) return early;
     }
     await this.#reserveChange(id, terms);
     const cleared = await retakeUniqueKey(this.#deps, id, terms);

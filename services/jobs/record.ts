@@ -108,6 +108,7 @@ export function waitingOf(job: JobState, context: RecordContext): JobWaitReason 
   if (pause !== undefined) return pauseReason(pause);
   const cause = context.causeOf?.(laneOfJob(job));
   const isShown = cause?.kind === "shortage" || cause?.kind === "paused-workers" ||
+    cause?.kind === "old-workers" ||
     nowMs - job.runAtMs > SLOT_WAIT_SHOWN_MS;
   return cause !== undefined && isShown ? reasonOf(cause, job, queues) : null;
 }
@@ -181,6 +182,12 @@ function reasonOf(cause: WaitCause, job: JobState, queues: QueueSettingsCache): 
     }
     case "paused-workers":
       return { reason: "worker-paused", detail: "every worker that can run it is paused" };
+    case "old-workers": {
+      const detail =
+        "it keeps idempotency keys from before its retry, which the workers of 0.10.0 " +
+        "would ignore: upgrade a worker that has its handler";
+      return { reason: "handler-unknown", detail };
+    }
     case "shortage":
       return { reason: "no-free-slot", detail: cause.shortage };
     case "suspect": {

@@ -94,6 +94,17 @@ export const FEATURES = {
     },
   },
   keptIds: { title: "jobs that keep their ids for a late first try" },
+  keptKeys: {
+    title: "jobs that keep the idempotency keys of earlier child jobs, and would get new ones",
+    stored: {
+      kind: JOB_KIND,
+      preventsRollback(snapshot) {
+        const { state, waits } = decodeJob(snapshot);
+        return state !== "completed" && hasKeptKeys(waits);
+      },
+      advice: "let these jobs complete, or purge them",
+    },
+  },
   // The previous release reads the following, but never finishes them. So they need no gate.
   keptSignals: {
     title: "signals that an ended job keeps for the next job of its key",
@@ -112,14 +123,6 @@ export const FEATURES = {
         return finishedAtMs !== null && leftChildren !== undefined;
       },
       advice: "let those children and their undos end, or purge these jobs after the rollback",
-    },
-  },
-  keptKeys: {
-    title: "jobs that keep the idempotency keys of earlier child jobs, and would get new ones",
-    stored: {
-      kind: JOB_KIND,
-      preventsRollback: (snapshot) => hasKeptKeys(decodeJob(snapshot)),
-      advice: "let these jobs complete, or purge them",
     },
   },
   followUps: {

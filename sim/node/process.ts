@@ -196,6 +196,7 @@ export class SimProcess {
       cancelAfterOf: () => undefined,
       requiresKey: () => false,
       mayMarkHandled: () => true,
+      mayKeepKeys: () => true,
       failureJobOf: () => undefined,
       keyRules: {
         inherits: () => false,

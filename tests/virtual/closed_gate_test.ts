@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { OPEN_GATE } from "../../services/versions/version_gate.ts";
 import { rerunNode } from "../support/rerun_node.ts";
+import { fatal } from "../support/workflow_node.ts";
 
 const HOLD = { exhausted: "hold" } as const;
 
@@ -63,3 +64,41 @@ Deno.test("a job whose child needs the gate doesn't fail for good", async () => 
   await pass("1h");
   assert.equal((await job.get()).state, "completed");
 });
+
+for (const above of ["parent", "flow"]) {
+  Deno.test(`a job that would keep keys is retried by its ${above} when the gate opens`, async () => {
+    const keys: string[] = [];
+    const { client, send, start, pass, done } = rerunNode({}, ({ step }) => ({
+      main: (ctx) => ctx.call("order", null),
+      async order(ctx) {
+        await step(ctx, "book", { undo: { name: "undo" } });
+        await ctx.call("card", null);
+      },
+      card: (ctx) => keys.push(ctx.idempotencyKey) > 1 ? null : Promise.reject(fatal("no answer")),
+    }));
+    const post = (path: string, body = {}) => {
+      const headers = { "content-type": "application/json" };
+      return send(`http://localhost${path}`, {
+        method: "POST",
+        headers,
+        body: JSON.stringify(body),
+      });
+    };
+    if (above === "parent") await start(null, { id: "top" });
+    else await post("/flow", { id: "top", jobs: [{ job: { name: "order" } }] });
+    await pass("1m");
+    const path = above === "parent" ? "/job/top" : "/flow/top";
+    {
+      using _gate = closedGate();
+      assert.equal((await post(`${path}/retry`)).status, 200);
+      await pass("1h");
+      assert.equal(done.filter((one) => one === "book").length, 1);
+      await client.submit("undo", "plain");
+      await pass("1s");
+      assert.equal(done.at(-1), "undo plain");
+    }
+    await pass("1h");
+    assert.equal((await (await send(`http://localhost${path}`)).json()).state, "completed");
+    assert.deepEqual(keys, [keys[0], keys[0]]);
+  });
+}

@@ -132,11 +132,19 @@ export function isListLane(lane: string): boolean {
   return subLaneName(lane)?.includes(LISTS) === true;
 }
 
-export function laneOfJob({ spec, waiting, suspicion }: JobState): string {
+/** In the name of a handler's lane for jobs with `otherStepsKey`, which the libraries of the previous release ignore. */
+const KEPT_KEYS = "%2Bkeys";
+
+export function isKeptKeysLane(lane: string): boolean {
+  return subLaneName(lane)?.includes(KEPT_KEYS) === true;
+}
+
+export function laneOfJob({ spec, waiting, suspicion, waits }: JobState): string {
   const { name, delivery } = spec;
   const base = laneOf(spec.queue, spec.concurrencyKey);
   if (waiting !== "handler") return base;
   const own = escaped(name) + (hasList(spec) ? LISTS : "") +
+    (waits?.otherStepsKey ? KEPT_KEYS : "") +
     (largeInputChars(spec) > 0 ? LARGE_MARK : "");
   if (delivery === "at-most-once") return subLane(base, own + AT_MOST_ONCE);
   return subLane(base, own + (suspicion ? SUSPECTS + suspicion.level : ""));
@@ -215,7 +223,8 @@ export function indexingOf(job: JobState): Indexing {
   const waits = isAwaiting(job);
   const isControl = isRemoteControl(spec);
   const isCommon = spec.concurrencyKey === null && spec.delivery === "at-least-once" &&
-    job.suspicion === undefined && spec.collect === undefined && largeInputChars(spec) === 0;
+    job.suspicion === undefined && spec.collect === undefined && largeInputChars(spec) === 0 &&
+    job.waits?.otherStepsKey === undefined;
   return {
     wakeAtMs: wakeAtMs(job),
     lane: isCommon ? lane : laneOfJob(job),

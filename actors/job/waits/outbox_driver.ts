@@ -290,6 +290,7 @@ export class ChildNewsDriver {
       onBehalfOf: {},
       ...(atMs > 0 && { atMs }),
     });
+    if (reply?.kind === "refused" && reply.isTooEarly) throw new Error(reply.why);
     if (reply?.kind === "refused" && reply.isUndone) {
       const message = `the child job ${id} can't be retried: ${reply.why}`;
       const error = { name: "RetryRefused", message };

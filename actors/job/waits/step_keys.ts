@@ -87,11 +87,10 @@ export function waitsWithKeys({ job, steps, otherSteps, calls }: KeptKeys): JobW
 }
 
 /** Tells whether the job or a child that it calls would get other keys from a node that knows nothing of waits.K2 and waits.K3. */
-export function hasKeptKeys({ state, waits = NO_WAITS }: JobState): boolean {
+export function hasKeptKeys(waits: JobWaits = NO_WAITS): boolean {
   const { keptKey, otherStepsKey, keptCalls = {}, stepKeys = [] } = waits;
-  return state !== "completed" &&
-    ((keptKey ?? otherStepsKey) !== undefined || Object.keys(keptCalls).length > 0 ||
-      stepKeys.some(({ prefix }) => prefix !== undefined));
+  return (keptKey ?? otherStepsKey) !== undefined || Object.keys(keptCalls).length > 0 ||
+    stepKeys.some(({ prefix }) => prefix !== undefined);
 }
 
 /** Tells one use of a step from the others of its job. */

@@ -31,7 +31,8 @@ export class ReceivedOffers {
 
   add(offer: Offer, { from, nowMs }: { from: InstanceId; nowMs: number }): ReceivedOffer {
     const { queue, name, level, needsNewPoll, polls = 1, validForMs = VALID_MS } = offer;
-    const kind = `${from} ${name} ${queue} ${offer.except?.pool ?? ""} ${offer.needsCollect}`;
+    const needs = `${offer.needsCollect} ${offer.keepsKeys}`;
+    const kind = `${from} ${name} ${queue} ${offer.except?.pool ?? ""} ${needs}`;
     const key = `${kind}${needsNewPoll ? ` ${level} ${offer.process}` : ""}`;
     if (!this.#offers.has(key)) this.drop(({ untilMs }) => untilMs < nowMs);
     const received = { offer, from, polls, untilMs: nowMs + validForMs };

@@ -51,7 +51,7 @@ export class Refusals {
     const group: RefusalGroup = this.#groups.get(reason) ??
       { reason, count: 0, unanswered, example: { id, reason: own } };
     const permanent = unmet.kind === "refused"
-      ? !unmet.isTemporary
+      ? !unmet.isTemporary && !unmet.isTooEarly
       : unmet.kind === "unreadable-record";
     this.#groups.set(reason, {
       ...group,

@@ -77,6 +77,7 @@ export class GoingOn {
     const warnings: string[] = [];
     const ended = (unmet: Unmet) => {
       if (unmet.kind === "refused") {
+        if (unmet.isTooEarly) return { warnings, isDone: false };
         warnings.push(`its ancestors or its flow don't go on: ${unmet.why}`);
       }
       return { warnings, isDone: unmet.kind !== "busy" && unmet.kind !== "unknown" };

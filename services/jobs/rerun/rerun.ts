@@ -8,6 +8,7 @@
  */
 import { waitId } from "../../../actors/job/attempt/waits.ts";
 import { decodeJob, JOB_KIND } from "../../../actors/job/codec.ts";
+import { earlyRerun, type EarlyRetryTerms } from "../../../actors/job/commands/early_retry.ts";
 import type { AwaitedParents, FollowUp, JobMessage } from "../../../actors/job/messages.ts";
 import { isOwn, ownJob } from "../../../actors/job/ownership.ts";
 import type { JobState } from "../../../actors/job/state.ts";
@@ -56,7 +57,7 @@ interface Forecast {
   readonly warnings: readonly string[];
 }
 
-export interface RerunDeps extends SharedKeyDeps {
+export interface RerunDeps extends SharedKeyDeps, EarlyRetryTerms {
   readonly system: ActorSystem;
   readonly ask: (message: JobMessage) => Promise<CommandOutcome>;
 }
@@ -88,6 +89,8 @@ export async function rerunJob(
       if ((await system.read(snapshot.id))?.version === ifVersion) return read;
       continue;
     }
+    const early = earlyRerun(job, read.plan.waits, deps);
+    if (early !== undefined) return early;
     const outcome = await apply(deps, { id: snapshot.id, job }, {
       ...read.plan,
       ifVersion,
