@@ -16,6 +16,7 @@ import { keepCancelTime } from "./deadlines/cancel_after.ts";
 import { explainDeadline, takeDeclaredDeadline } from "./deadlines/declared_deadline.ts";
 import { storeFollowUp } from "./follow_up.ts";
 import { noteLeftovers } from "./leftovers.ts";
+import { giveUpAfterAttempt, tellOfHolds } from "./failure/deferred_end.ts";
 import { createFailureJob } from "./failure/on_failure.ts";
 import { withLogLines } from "./log_lines.ts";
 import type { JobMessage } from "./messages.ts";
@@ -39,7 +40,9 @@ type Stage = (step: JobStep, change: JobChange, terms: JobTerms) => JobStep;
 
 /** A stage has a comment where its place in the list matters. */
 const STAGES: readonly Stage[] = [
-  // These two come first, because later stages ask when the job is due, and whether it waits for its parents.
+  // This comes first, because it can end the job.
+  giveUpAfterAttempt,
+  // These two come next, because later stages ask when the job is due, and whether it waits for its parents.
   keepRerunOrder,
   // This follows `keepRerunOrder`, which can mark the job as one to be parked.
   parkOrRelease,
@@ -56,6 +59,7 @@ const STAGES: readonly Stage[] = [
   // This comes before `tellRelatives`, which has the successor created.
   decideSuccessor,
   tellRelatives,
+  tellOfHolds,
   markHandled,
   // This follows `tellRelatives`, which opens failed calls again, and `markHandled`.
   judgeChildren,

@@ -598,15 +598,16 @@ function postponed(
 
 /** Its handler can only wait. Nothing is counted, and losses before this progress no longer are. */
 function suspended(ending: Ending, report: WaitReport, steps: number | undefined): JobStep {
-  const { job, terms: { isOrdered } } = ending;
+  const { id, job, nowMs, terms } = ending;
+  const { isOrdered } = terms;
   const message = whyNoSuspension(job, report, { steps: steps ?? 0, isOrdered });
   if (message !== null) {
     return attemptFailed(ending, "error", refusedWaits({ message, retryable: false }));
   }
-  const { patch, carries } = suspend(job, report, { id: ending.id, nowMs: ending.nowMs, steps });
+  const { patch, carries } = suspend(job, report, { id, nowMs, steps, terms });
   const past = recorded(ending, "interrupted", WAITING);
   const error = backoffErrorOf(patch.waits!);
-  const mayHold = patch.state === "scheduled" && error === null && !ending.terms.failsOnMismatch;
+  const mayHold = patch.state === "scheduled" && error === null && !terms.failsOnMismatch;
   const hold = mayHold && holdForSignal(patch.waits!, ending);
   const step = transitionTo(
     job,

@@ -205,6 +205,12 @@ type JobOrder =
   }
   /** Its parent has failed for it, or has gone on without it (waits/handled.ts). */
   | { readonly kind: "judged"; readonly handled: boolean }
+  /** This child, or a job below it, is held instead of failing (failure/deferred_end.ts). */
+  | { readonly kind: "holds-below"; readonly child: ActorId }
+  /** Its parent's end is deferred. */
+  | { readonly kind: "give-up" }
+  /** Its children are over, for which its end was deferred at this time. */
+  | { readonly kind: "end-deferred"; readonly sinceMs: number }
   /** The order of its fan-out, which has `maxFailures`. */
   | { readonly kind: "pace"; readonly pace: Pace }
   /** It is in a deadlock, and is to run without the place that it waits with (order/deadlock_driver.ts). */
@@ -454,6 +460,8 @@ export type JobReply =
       readonly toRetry: readonly string[];
       /** A step is to be undone next. */
       readonly undoes?: true;
+      /** The job's end is deferred until its children are over. */
+      readonly defers?: true;
       /** A fan-out holds back its children, or has done so until now. */
       readonly paces?: true;
     };

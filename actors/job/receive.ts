@@ -22,6 +22,7 @@ import { cancelLate, isPastCancelTime } from "./deadlines/cancel_after.ts";
 import { beginDeadlineOf, expire, isExpired } from "./deadlines/expiry.ts";
 import { withDeclaredDelivery } from "./declared_delivery.ts";
 import { adopted, ended, supervise } from "./ending.ts";
+import { endDeferred, giveUp, markCall, withoutGivenUp } from "./failure/deferred_end.ts";
 import { reindex, setDismissed } from "./failure/dismiss.ts";
 import { withToldDeadline } from "./leftovers.ts";
 import type { JobMessage, StartMessage } from "./messages.ts";
@@ -111,6 +112,12 @@ export function receive(
       return childrenStopped(job, message);
     case "judged":
       return takeVerdict(job, message, terms);
+    case "holds-below":
+      return markCall(job, message.child);
+    case "give-up":
+      return giveUp(job, context, terms);
+    case "end-deferred":
+      return endDeferred(job, message.sinceMs, context);
     case "pace":
       return takePace(job, message.pace, { nowMs: context.nowMs, terms });
     case "fill":
@@ -151,6 +158,7 @@ export function receive(
     case "revoke":
       return revoke(job, context);
     case "retry": {
+      if (message.byParent && job.waits?.givenUp) return unchanged(withoutGivenUp(job));
       const early = earlyRetry(job, message, terms);
       if (early !== undefined) return unchanged(job, early);
       return outdatedRetry(job, message, context) ?? retry(job, context, message);

@@ -68,7 +68,7 @@ export function heldNote(held) {
  * @param {api.Job} job
  */
 export function dueAt(job) {
-  if (job.heldSince && isExhausted(job)) return null;
+  if (job.heldSince && isExhausted(job) || job.waiting?.reason === "held-child") return null;
   return job.upfront?.waiting || isWaiting(job) && job.runAt === job.startedAt ? null : job.runAt;
 }
 

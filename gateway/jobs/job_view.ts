@@ -320,6 +320,7 @@ export const jobResponseSchema = z.strictObject({
       "key-order",
       "kept-apart",
       "flow-parents",
+      "held-child",
       "handler-paused",
       "tenant-paused",
       "worker-paused",
@@ -329,9 +330,12 @@ export const jobResponseSchema = z.strictObject({
     blockedBy: z.string().optional().meta({
       description:
         "For a job that waits for an ordered or unique key: the id of the job that must finish " +
-        "before the key moves on. That may be an undo or a child of the key's previous job.",
+        "before the key moves on. That may be an undo or a child of the key's previous job. " +
+        "For `held-child`: the job below it that must end first.",
     }),
-  }).nullable().meta({ description: "Why a due job has not started yet." }),
+  }).nullable().meta({
+    description: "Why a due job has not started yet, or one that has given up has not ended.",
+  }),
   waitingFor: z.array(openWaitSchema).meta({
     description:
       `The first ${WAITS_SHOWN_MAX} sleeps, signals and children that its handler awaits.`,

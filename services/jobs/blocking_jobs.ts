@@ -1,14 +1,21 @@
 /**
  * Blocking jobs: which job the jobs that wait for an ordered or unique key wait for. That is the key's previous job, or,
- * once that has ended, its undo or child, or the job for whose turn its undos wait.
+ * once that has ended, its undo or child, or the job for whose turn its undos wait. A job whose end is deferred waits
+ * for a job below it.
  * @module
  */
 import { blockersOf } from "../../actors/job/blockers.ts";
+import { deferredEndOf, isHeld } from "../../actors/job/failure/hold.ts";
 import { ownJob } from "../../actors/job/ownership.ts";
 import { orderedKeyOf } from "../../actors/job/submitting/callers_turns.ts";
 import { isUndoId } from "../../actors/job/submitting/child_ids.ts";
 import { isHeldParent } from "../../actors/job/waits/held_parent.ts";
-import { readFirstAtWork } from "../../actors/job/waits/winding_down_driver.ts";
+import { attachedChildrenOf } from "../../actors/job/waits/outbox.ts";
+import {
+  type JobAtWork,
+  readFirstAtWork,
+  readProgress,
+} from "../../actors/job/waits/winding_down_driver.ts";
 import { decodeOrderedKey, ORDERED_KEY_KIND } from "../../actors/order/behaviour.ts";
 import { readFirstOfKey } from "../../actors/order/deadlock_driver.ts";
 import { keyIdOf } from "../../actors/order/turns.ts";
@@ -29,8 +36,11 @@ const ENDED = (["completed", "failed", "cancelled"] as const).map(label.state);
 /** `records`, at most a page of them, with the job that each one waits for. Two reads if any waits, unless that job has ended. */
 export async function withBlockingJobs(
   system: System,
-  records: readonly JobRecord[],
+  given: readonly JobRecord[],
 ): Promise<readonly JobRecord[]> {
+  const records = given.some(({ job }) => deferredEndOf(job))
+    ? await mapConcurrently(given, (record) => withHeldChild(system, record))
+    : given;
   const keys = records.map(awaitedKeyOf);
   const wanted = [...new Set(keys)].filter((key) => key !== undefined);
   if (wanted.length === 0) return records;
@@ -50,6 +60,23 @@ export async function withBlockingJobs(
     const detail = `${key} is blocked by job ${blockedBy}${whose}`;
     return { ...record, waiting: { reason, detail, blockedBy } };
   });
+}
+
+async function withHeldChild(system: System, record: JobRecord): Promise<JobRecord> {
+  let below: JobAtWork | undefined;
+  for (let { job } = record; deferredEndOf(job);) {
+    const { first } = await readProgress(system, attachedChildrenOf(job.waits));
+    if (first === undefined) break;
+    ({ job } = below = first);
+  }
+  if (below === undefined) return record;
+  const { reason, detail } = record.waiting!;
+  const advice = isHeld(below.job) ? "is held: retry, complete or cancel it" : "is still at work";
+  const blockedBy = below.id;
+  return {
+    ...record,
+    waiting: { reason, detail: `${detail}. The job ${blockedBy} ${advice}`, blockedBy },
+  };
 }
 
 /** The actor of the key that the record says its job waits for. */

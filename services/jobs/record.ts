@@ -7,6 +7,7 @@ import { isControlHandler } from "../../actors/queue/own_traffic.ts";
 import { blockersOf } from "../../actors/job/blockers.ts";
 import { decodeJob, JOB_KIND, laneOfJob } from "../../actors/job/codec.ts";
 import { withBreaches } from "../../actors/job/deadlines/sla.ts";
+import { deferredEndOf } from "../../actors/job/failure/hold.ts";
 import type { JobState } from "../../actors/job/state.ts";
 import { limitsOfKey, ownLimits } from "../../actors/limiter/limits.ts";
 import type { PlacedPause } from "../../actors/queue/named_pauses.ts";
@@ -64,6 +65,11 @@ export function waitingOf(job: JobState, context: RecordContext): JobWaitReason 
   const { name, queue } = job.spec;
   const { nowMs, queues } = context;
   if (job.finishedAtMs !== null) return null;
+  const end = deferredEndOf(job);
+  if (end !== undefined) {
+    const ends = end.as === "failed" ? "fails" : "is cancelled";
+    return { reason: "held-child", detail: `it ${ends} when its children have ended` };
+  }
   const [blocker] = blockersOf(job);
   if (blocker === "parents") {
     const flow = job.spec.flowId ?? job.upfront!.flows.find(({ waits }) => waits)?.id;

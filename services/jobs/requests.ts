@@ -38,11 +38,12 @@ export interface JobWaitReason {
     | "rate-limit"
     | "no-free-slot"
     | "flow-parents"
+    | "held-child"
     | "kept-apart"
     | "node-unavailable"
     | "key-order";
   readonly detail: string;
-  /** The job that its ordered or unique key waits for, if it is known. */
+  /** The job that its ordered or unique key, or its end, waits for, if it is known. */
   readonly blockedBy?: string;
 }
 

@@ -12,7 +12,7 @@ import { fingerprint } from "../../alert/ids.ts";
 import type { ErrorReport } from "../attempt/error.ts";
 import type { AttemptRecord, JobState } from "../state.ts";
 import { isInStepBackoff } from "../waits/step_backoff.ts";
-import { changeOf, heldSinceMs, isExhausted, isHeld } from "./hold.ts";
+import { changeOf, deferredEndOf, heldSinceMs, isExhausted, isHeld } from "./hold.ts";
 
 /** The form of a group's id: `QUEUE~HASH`, alone or followed by `~dismissed`, `~held` or `~retrying`. */
 export const FAILURE_ID = /^[^~]{1,200}~[a-z0-9]{10}(~dismissed|~held|~retrying)?$/;
@@ -31,6 +31,7 @@ const TELLING_OR_VALUE = new RegExp(`(${TELLING.source})|${VALUE.source}`, "gi")
 
 /** The id of the job's group; null unless it is failed and not handled, held, or waits for a retry, its own or a step's. */
 export function failureOf(job: JobState): string | null {
+  if (deferredEndOf(job)) return null; // (job.DE2)
   if (isExhausted(job)) return groupId(job, essenceOf(job.error?.cause)) + HELD;
   if (isHeld(job)) return groupId(job, changeOf(job)) + HELD;
   if (awaitsRetry(job)) return groupId(job, essenceOf(job.error?.cause)) + RETRYING;

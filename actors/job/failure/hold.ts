@@ -11,7 +11,7 @@
  */
 import { type ErrorReport, REPLAY_MISMATCH } from "../attempt/error.ts";
 import type { AttemptRecord, JobState } from "../state.ts";
-import { NEVER_MS, NO_WAITS } from "../waits/state.ts";
+import { type DeferredEnd, type JobWaits, NEVER_MS, NO_WAITS } from "../waits/state.ts";
 
 /** The bounds of the delay before the next try, ms. */
 const DELAY_MS_MIN = 5_000;
@@ -44,11 +44,26 @@ export function isHeld(job: JobState): boolean {
   return hasHold(job) && job.running === null && (isMismatch(job.error) || isExhausted(job));
 }
 
-/** Tells whether the job is held instead of failed. It has no due time, so only a person lets it go on. */
+/** Tells whether the job is held instead of failed, or its end is deferred. It has no due time, so only a person lets it go on. */
 export function isExhausted(
   { state, runAtMs }: Partial<Pick<JobState, "state" | "runAtMs">>,
 ): boolean {
   return state === "retrying" && runAtMs === NEVER_MS;
+}
+
+/** How the job ends when its children have (deferred_end.ts); undefined: it waits for no such thing. */
+export function deferredEndOf(job: JobState): DeferredEnd | undefined {
+  return isExhausted(job) ? job.waits?.deferredEnd : undefined;
+}
+
+/** Tells whether the job has finished, or its end is deferred. */
+export function hasGivenUp(job: JobState): boolean {
+  return job.finishedAtMs !== null || deferredEndOf(job) !== undefined;
+}
+
+/** Tells whether one of its unfinished calls and fan-outs leads to a job that is held instead of failing. */
+export function callsHoldingJob(waits: JobWaits | undefined): boolean {
+  return waits?.open.some(({ holds }) => holds) ?? false;
 }
 
 /** Tells whether the job has finished, or is held instead of failed. */

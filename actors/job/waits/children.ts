@@ -34,6 +34,8 @@ import {
 } from "../attempt/waits.ts";
 import { draftsOfJob } from "../../deadline/job_drafts.ts";
 import { withoutExpiry } from "../commands/respec.ts";
+import { type HoldTerms, wantsHold } from "../failure/exhaustion.ts";
+import { deferredEndOf, hasGivenUp } from "../failure/hold.ts";
 import type { JobMessage } from "../messages.ts";
 import type { JobSpec } from "../spec.ts";
 import type { JobState } from "../state.ts";
@@ -68,12 +70,13 @@ type Origin = Pick<ReducerContext, "id" | "nowMs" | "nextVersion">;
 export function beginChildren(
   change: WaitsChange,
   wait: Extract<NewWait, { kind: "call" | "each" }>,
-  parentId: ActorId,
-): Pick<OpenWait, "child" | "detached" | "hasLargeChild" | "undo" | "fanOut"> {
+  { id: parentId, terms }: { readonly id: ActorId; readonly terms: HoldTerms },
+): Pick<OpenWait, "child" | "holds" | "detached" | "hasLargeChild" | "undo" | "fanOut"> {
   const { child } = wait;
   invariant(child !== undefined, "the node reads a call before it reaches the job");
   const { nowMs, job } = change;
   const spec = specOfChild(child, { parent: { id: parentId, spec: job.spec }, nowMs });
+  const mark = wantsHold(spec, terms) && { holds: true as const };
   if (wait.kind === "call") {
     const own = wait.detached ? spec : { ...spec, isAttached: true } as const;
     const keys = change.waits.keptCalls?.[waitId(wait)]; // (waits.K2)
@@ -82,6 +85,7 @@ export function beginChildren(
       child: child.id,
       detached: wait.detached || undefined,
       undo: wait.undoJob,
+      ...(!wait.detached && mark),
       ...(largeChars(spec.payload) > 0 && { hasLargeChild: true }),
     };
   }
@@ -98,7 +102,7 @@ export function beginChildren(
     active: [],
     failed: 0,
   };
-  return { child: child.id, fanOut };
+  return { child: child.id, fanOut, ...mark };
 }
 
 /** `children-ended`: takes as many outcomes as fit into a commit. The reply says what the sender has to do next. */
@@ -109,7 +113,7 @@ export function childrenEnded(
 ): JobStep {
   if (job.waits === undefined || job.state === "completed") return unchanged(job);
   const change = new WaitsChange(job, context.nowMs);
-  const isFinished = job.finishedAtMs !== null;
+  const isFinished = hasGivenUp(job);
   noteRetries(change, retries);
   let chars = 0;
   const old = new Set(ends.filter((end, at) => precedesRepair(job, end, endedAtMs[at])));
@@ -162,7 +166,7 @@ export function fill(
   const change = new WaitsChange(job, nowMs);
   const wait = change.waits.open.find(({ child }) => child === base);
   const fanOut = wait?.fanOut;
-  if (!wait || fanOut?.created !== created || job.finishedAtMs !== null) { // (waits.W7)
+  if (!wait || fanOut?.created !== created || hasGivenUp(job)) { // (waits.W7)
     return stepOf(change, false);
   }
   if (hasOldOutcome(fanOut, created) || roomOf(fanOut) === 0) return stepOf(change, false);
@@ -298,7 +302,7 @@ export function stepOf(
       const isIdle = active.length === 0;
       // An idle one goes first, because no child's end will come for it.
       const isTaken = vacancy !== undefined && (vacancy.isIdle || !isIdle);
-      if (room === 0 || isTaken || change.job.finishedAtMs !== null) continue;
+      if (room === 0 || isTaken || hasGivenUp(change.job)) continue;
       const { queue, namespaces, limits } = decodeBody(template, wait.sinceMs);
       const job = { queue, ...(namespaces && { namespaces }), ...(limits && { limits }) };
       const repair = hasOldOutcome(fanOut, created) && fanOut.repair;
@@ -311,7 +315,8 @@ export function stepOf(
   }
   const undoes = nextUndoOf({ ...change.job, waits: change.waits }) && { undoes: true as const };
   const paces = [change.job.waits, change.waits].some(holdsBack) && { paces: true as const };
-  const children = { again, vacancy, toRetry, ...undoes, ...paces };
+  const defers = deferredEndOf(change.job) && { defers: true as const };
+  const children = { again, vacancy, toRetry, ...undoes, ...paces, ...defers };
   const step = change.step({ kind: "done", children });
   return withCountsEvent(step, change.job);
 }

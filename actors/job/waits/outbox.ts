@@ -17,6 +17,7 @@ import type { ErrorReport } from "../attempt/error.ts";
 import { SKIPPED_ERROR_NAME } from "../attempt/waits.ts";
 import { isBlockedBy } from "../blockers.ts";
 import { isCancelledByDeadline } from "../deadlines/cancel_time.ts";
+import { isExhausted } from "../failure/hold.ts";
 import { childIdIn, withFailedCalls } from "./failed_calls.ts";
 import { owesSignals } from "./key_signal_state.ts";
 import { uniqueKeyOf } from "../submitting/callers_turns.ts";
@@ -74,6 +75,10 @@ export interface ChildNews {
   readonly recheck?: ActorId | undefined;
   /** A job whose children may still wait for its turn. The rest of the entry is for nodes that ignore this (waits.HP2). */
   readonly remind?: ActorId | undefined;
+  /** A child that has come to lead to a job that holds (../failure/deferred_end.ts). */
+  readonly holds?: { readonly parent: ActorId; readonly child: ActorId } | undefined;
+  /** A job whose end has just been deferred. */
+  readonly giveUp?: ActorId | undefined;
   readonly cancel?: readonly ActorId[] | undefined;
   /** A parent with a fan-out that has just been stopped. */
   readonly revoke?: ActorId | undefined;
@@ -166,6 +171,9 @@ export function withChildNews(
     const cancel = attachedChildrenOf(before.waits).filter((child) => !kept.has(child));
     if (cancel.length > 0) news = { cancel }; // (waits.W11)
     if (waits?.open.some(({ fanOut }) => fanOut?.repair)) news = { ...news, fill: id };
+    if (isExhausted(before) && kept.size > 0) {
+      news = { ...news, retry: { parent: id, children: [...kept] }, fill: id }; // (waits.W12)
+    }
   } else if (waits !== undefined && (before.state !== "completed" || job.run !== before.run)) {
     const keepsFailed = before.state === "completed" || undefined;
     if (!keepsFailed) waits = withFailedCalls(waits, before.error, nowMs);

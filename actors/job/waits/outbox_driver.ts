@@ -39,7 +39,7 @@ import {
 } from "./outbox.ts";
 import { isRetrying, pacesOf } from "./pace.ts";
 import { verdictOn } from "./handled.ts";
-import { isExhausted } from "../failure/hold.ts";
+import { deferredEndOf, hasGivenUp, isExhausted } from "../failure/hold.ts";
 import { isHeldParent } from "./held_parent.ts";
 import { readItems, readRepairedItems } from "./repair_driver.ts";
 import { type ChildEnd, fanOutJournalsOf, isUndoing, type Vacancy } from "./state.ts";
@@ -57,10 +57,10 @@ type Item =
     readonly isWindingDown: boolean;
     readonly place: Place | undefined;
   }
-  | { readonly kind: "fill" | "cancel" | "check" | "recheck" | "remind" }
+  | { readonly kind: "fill" | "cancel" | "check" | "recheck" | "remind" | "give-up" }
   | { readonly kind: "over"; readonly key: ActorId }
   | { readonly kind: "revoke"; readonly stopLine: string | undefined }
-  | { readonly kind: "item"; readonly child: ActorId }
+  | { readonly kind: "item" | "holds-below"; readonly child: ActorId }
   | { readonly kind: "pass-on" | "late" }
   | { readonly kind: "judged"; readonly parent: ActorId; readonly handled: boolean }
   | { readonly kind: "purged"; readonly job: PurgedJob }
@@ -75,6 +75,7 @@ const DROPPED_PER_COMMIT = 20;
 const UNTIL_CANCELLED_MS = 600_000;
 
 const CANCEL: JobMessage = { kind: "cancel", by: BY_PARENT };
+const GIVE_UP: JobMessage = { kind: "give-up" };
 const REVOKE: JobMessage = { kind: "revoke", by: BY_MAX_FAILURES };
 
 export interface ChildNewsOptions {
@@ -121,6 +122,8 @@ export class ChildNewsDriver {
       else if (item.kind === "over") this.#options.tellKey(item.key, id);
       else if (item.kind === "recheck") await this.#recheck(id);
       else if (item.kind === "remind") await this.#remind(id);
+      else if (item.kind === "give-up") await this.#giveUpChildren(id);
+      else if (item.kind === "holds-below") await this.#send(id, { ...item, kind: item.kind });
       else if (item.kind === "drop") await this.#drop(id, item.streams);
     }
     if (items.some(({ kind }) => kind === "check")) {
@@ -150,6 +153,32 @@ export class ChildNewsDriver {
       await this.#send(id, { kind: "judged", handled });
       told = handled;
     }
+  }
+
+  /** Entries are told in any order, so the parent is read now. */
+  async #giveUpChildren(id: ActorId): Promise<void> {
+    const job = await this.#read(id);
+    if (job === undefined || !deferredEndOf(job)) return;
+    const children = attachedChildrenOf(job.waits);
+    await forChildren(job.waits, children, (child) => this.#send(child, GIVE_UP));
+    const now = await this.#read(id);
+    if (now !== undefined && !hasGivenUp(now)) {
+      // It was retried meanwhile, and that news may have come first.
+      return await forChildren(job.waits, children, (child) => this.#retry(child, { parent: id }));
+    }
+    await this.#endDeferred(id);
+  }
+
+  /** While a child is still at work, the job stays as it is: the news of that child's end comes here again (job.DE1). */
+  async #endDeferred(id: ActorId): Promise<void> {
+    const job = await this.#read(id);
+    const end = job && deferredEndOf(job);
+    if (end === undefined) return;
+    for (const childId of attachedChildrenOf(job!.waits)) {
+      const child = await this.#read(childId);
+      if (child !== undefined && (child.finishedAtMs === null || isUndoing(child))) return;
+    }
+    await this.#send(id, { kind: "end-deferred", sinceMs: end.sinceMs });
   }
 
   async #revokeChildren(id: ActorId, stopLine: string | undefined): Promise<void> {
@@ -259,7 +288,8 @@ export class ChildNewsDriver {
   async #retryIfAwaited(id: ActorId, { parent: parentId, keepsFailed }: ChildRetry): Promise<void> {
     const [child, before] = await Promise.all([this.#read(id), this.#read(parentId)]);
     const awaited = childrenOf(before?.waits).find((one) => one.id === id);
-    if (awaited === undefined || child && isExhausted(child)) return; // (job.EX1)
+    const isGivenUp = child && deferredEndOf(child)?.as === "cancelled";
+    if (awaited === undefined || child && isExhausted(child) && !isGivenUp) return; // (job.EX1)
     if (child && (staysFinished(child, awaited) || keepsFailed && countsAsFailed(child))) { // (waits.W12)
       return await this.#tellParent(parentId, [endOf(id, child)], { isRetry: true });
     }
@@ -309,7 +339,9 @@ export class ChildNewsDriver {
     }
     const parent = await this.#read(parentId);
     const hasEnded = parent?.finishedAtMs !== null || parent.run !== before?.run;
-    if (hasEnded && !awaited.detached) await this.#send(id, CANCEL);
+    if (awaited.detached) return;
+    if (hasEnded) await this.#send(id, CANCEL);
+    else if (deferredEndOf(parent)) await this.#send(id, GIVE_UP);
   }
 
   /** Undefined if there is no such job, or it can't be read. */
@@ -344,6 +376,7 @@ export class ChildNewsDriver {
       (next?.toRetry ?? []).map((child) => this.#retry(actorId(child), { parent: id })),
     );
     while (next?.again) next = await ask({ kind: "children-ended", ends, endedAtMs, places });
+    if (next?.defers) await this.#endDeferred(id);
     if (next?.undoes) await this.#undoNext(id);
     if (hasLeftChildren && !isRetry) await this.#checkLeftChildren(id);
     while (next?.vacancy) {
@@ -445,7 +478,7 @@ function itemsOf(
   }
   if (news.remind) return [{ to: news.remind, item: { kind: "remind" } }];
   const { ended, fill, cancel = [], revoke, stopLine, retry, drop, check = [], passOn } = news;
-  const { item, over, recheck, late, purged, readsLarge } = news;
+  const { item, holds, giveUp, over, recheck, late, purged, readsLarge } = news;
   const size = readsLarge && { isLarge: true };
   const items: OutboxItem<Item>[] = cancel.map((to) => ({ to, item: { kind: "cancel" }, ...size }));
   if (retry) {
@@ -470,6 +503,8 @@ function itemsOf(
     });
   }
   if (item) items.push({ to: item.parent, item: { kind: "item", child: item.child } });
+  if (holds) items.push({ to: holds.parent, item: { kind: "holds-below", child: holds.child } });
+  if (giveUp) items.push({ to: giveUp, item: { kind: "give-up" } });
   if (revoke) items.push({ to: revoke, item: { kind: "revoke", stopLine }, ...size });
   if (fill) items.push({ to: fill, item: { kind: "fill" } });
   if (over) items.push({ to: over.jobId, item: { kind: "over", key: over.key } });

@@ -57,6 +57,8 @@ export interface OpenWait extends WaitKey {
   /** The child of a call; for a fan-out, what its children are named after. */
   readonly child?: ActorId | undefined;
   readonly detached?: true | undefined;
+  /** An attached child, or a job below that, is held instead of failing (../failure/deferred_end.ts). */
+  readonly holds?: true | undefined;
   /** One of its children was given a large payload. */
   readonly hasLargeChild?: true | undefined;
   /** A child of its fan-out has returned a large result. */
@@ -314,6 +316,12 @@ export interface FromStep {
   readonly resubmitting: readonly (StepUse & { readonly run: number })[];
 }
 
+/** How a job ends when its children have (../failure/deferred_end.ts). */
+export interface DeferredEnd {
+  readonly as: "failed" | "cancelled";
+  readonly sinceMs: number;
+}
+
 export interface JobWaits {
   readonly open: readonly OpenWait[];
   /** How many waits have begun, and how many outcomes are stored. */
@@ -361,6 +369,9 @@ export interface JobWaits {
   readonly cursors?: readonly StepCursor[] | undefined;
   /** Since when its replays haven't fitted its history. */
   readonly heldSinceMs?: number | undefined;
+  readonly deferredEnd?: DeferredEnd | undefined;
+  /** Its parent has given it up during the attempt that is under way. */
+  readonly givenUp?: true | undefined;
   /** The changes of its code that an operator has accepted, as their mismatches have named them. */
   readonly accepted?: readonly string[] | undefined;
   /** Its children wait for its turn (held_parent.ts). */

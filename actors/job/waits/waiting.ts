@@ -38,12 +38,17 @@ import {
   unchanged,
   withState,
 } from "../step.ts";
+import type { HoldTerms } from "../failure/exhaustion.ts";
 import { WaitsChange } from "./change.ts";
 import { beginChildren } from "./children.ts";
 import { endRenewal, withRenewalBegun } from "./renewal.ts";
 import { awaitedOf, type JobWaits, nextTimeMs, NO_WAITS, type OpenWait } from "./state.ts";
 
-interface Moment extends Pick<ReducerContext, "id" | "nowMs"> {
+type Moment = Pick<ReducerContext, "id" | "nowMs">;
+
+/** The moment of a report. */
+interface Reporting extends Moment {
+  readonly terms: HoldTerms;
   /** How many tries of steps the job has reported. */
   readonly steps?: number | undefined;
 }
@@ -121,14 +126,14 @@ export function reportWaits(
   job: JobState,
   { token, report, steps }: Extract<JobMessage, { kind: "wait" }>,
   { id, nowMs }: Moment,
-  { isOrdered }: Pick<Conditions, "isOrdered">,
+  terms: Pick<Conditions, "isOrdered"> & HoldTerms,
 ): JobStep {
   if (job.running?.token !== token) return refused(job, STALE);
   const change = new WaitsChange(job, nowMs);
   change.hasAttempt = true;
-  const refusal = whyRefused(job, report, { steps, isOrdered });
+  const refusal = whyRefused(job, report, { steps, isOrdered: terms.isOrdered });
   if (refusal !== null) return unchanged(job, { kind: "done", refusal });
-  const isApplied = apply(change, report, { id, nowMs, steps });
+  const isApplied = apply(change, report, { id, nowMs, steps, terms });
   const { begun, ended, mailbox } = change.waits;
   const nextMs = nextTimeMs(change.waits);
   const reply: JobReply = {
@@ -172,7 +177,7 @@ export function storeItems(
 export function suspend(
   job: JobState,
   report: WaitReport,
-  moment: Moment,
+  moment: Reporting,
 ): { readonly patch: JobPatch } & Pick<JobStep, "carries"> {
   const change = new WaitsChange(job, moment.nowMs);
   const isOutdated = !apply(change, report, moment);
@@ -239,7 +244,7 @@ export function endSleep(job: JobState, { nowMs }: Moment): JobStep {
 }
 
 /** False: the report is outdated (waits.W4). */
-function apply(change: WaitsChange, report: WaitReport, moment: Moment): boolean {
+function apply(change: WaitsChange, report: WaitReport, moment: Reporting): boolean {
   const { ended, begun, open } = change.waits;
   if (report.known !== ended) return false;
   const added = newWaitsOf(change.job, report).map((wait) => opened(wait, change, moment));
@@ -283,7 +288,7 @@ function newWaitsOf({ waits = NO_WAITS }: JobState, { begin }: WaitReport): read
   return begin.filter((wait) => !ids.has(waitId(wait)) && ids.add(waitId(wait)));
 }
 
-function opened(wait: NewWait, change: WaitsChange, moment: Moment): OpenWait {
+function opened(wait: NewWait, change: WaitsChange, moment: Reporting): OpenWait {
   const { kind, name, turn, check, after, stepsSince = 0 } = wait;
   const { nowMs, steps } = moment;
   const afterSteps = steps && Math.max(0, steps - stepsSince);
@@ -300,7 +305,7 @@ function opened(wait: NewWait, change: WaitsChange, moment: Moment): OpenWait {
   if (wait.kind === "each" && wait.total === 0) return open;
   if (wait.kind === "call" || wait.kind === "each") {
     const compared = wait.kind === "call" && { payloadCheck: checkOf(wait.payload) };
-    return { ...open, ...compared, ...beginChildren(change, wait, moment.id) };
+    return { ...open, ...compared, ...beginChildren(change, wait, moment) };
   }
   const untilMs = wait.delayMs === undefined ? wait.untilMs : nowMs + wait.delayMs;
   const time = { untilMs, ...(wait.untilMs !== undefined && { isDate: true } as const) };

@@ -2290,12 +2290,12 @@ export interface components {
             /** @description The worker of its running or last attempt. */
             readonly worker: string | null;
             readonly traceId: string | null;
-            /** @description Why a due job has not started yet. */
+            /** @description Why a due job has not started yet, or one that has given up has not ended. */
             readonly waiting: {
                 /** @enum {string} */
-                readonly reason: "handler-unknown" | "queue-paused" | "concurrency-limit" | "rate-limit" | "no-free-slot" | "key-order" | "kept-apart" | "flow-parents" | "handler-paused" | "tenant-paused" | "worker-paused" | "node-unavailable";
+                readonly reason: "handler-unknown" | "queue-paused" | "concurrency-limit" | "rate-limit" | "no-free-slot" | "key-order" | "kept-apart" | "flow-parents" | "held-child" | "handler-paused" | "tenant-paused" | "worker-paused" | "node-unavailable";
                 readonly detail: string;
-                /** @description For a job that waits for an ordered or unique key: the id of the job that must finish before the key moves on. That may be an undo or a child of the key's previous job. */
+                /** @description For a job that waits for an ordered or unique key: the id of the job that must finish before the key moves on. That may be an undo or a child of the key's previous job. For `held-child`: the job below it that must end first. */
                 readonly blockedBy?: string;
             } | null;
             /** @description The first 20 sleeps, signals and children that its handler awaits. */
