@@ -119,6 +119,13 @@ Deno.test("a wait goes on while a job that waits for nothing has the other place
   assert.equal(await job.result(), 1);
 });
 
+Deno.test("a wait below 1,000 awaits is refused as soon as any other", async () => {
+  const below = async (depth: number, client: Client): Promise<unknown> =>
+    await (depth === 0 ? resultOf("part")(client) : below(depth - 1, client));
+  const { run } = waitingNode((client) => below(1_000, client), 1);
+  assertOneRefusal(await run(1), /slot/);
+});
+
 Deno.test("a race goes on while one of its jobs can end", async () => {
   const { client, run } = waitingNode(async (client) => {
     const race = new AbortController();

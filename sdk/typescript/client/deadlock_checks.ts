@@ -18,8 +18,6 @@ const FIRST_MS = 100;
 const EVERY_MS = 1_000;
 const AWAITED_MAX = 100;
 const PATIENCE_ROUNDS = 60;
-/** Of the awaits between a wait and its handler's runner. */
-const FRAMES_MAX = 100;
 /** The mark of the signals that Orrery gives to handlers, and the key of the running attempt's storage. */
 const OF_ATTEMPT = Symbol.for("orrery.attempt");
 
@@ -87,7 +85,7 @@ async function followed<Result>(
   for (;;) {
     await new Promise<void>((wake) => own.wake = wake);
     if (isOver) return await waiting;
-    const stack = stackOf(FRAMES_MAX);
+    const stack = stackOf(Infinity);
     const isAwaited = /awaitHandler/.test(stack) ||
       /awaitStep/.test(stack) && attempt.isInAwaitedStep?.();
     if (isAwaited && !own.isRaced && !/Promise\.any/.test(stack)) own.patience = 0;
