@@ -20,6 +20,8 @@ import { childIdIn } from "../actors/job/waits/failed_calls.ts";
 
 export class AttemptSteps {
   readonly #setbacks: readonly Setback[];
+  /** The ids of their steps. */
+  readonly #named: readonly string[];
   /** By id, what this attempt has last stored of a step. `result`: also of an earlier attempt, or of a step around it. */
   readonly #stored = new Map<string, "result" | "backoff" | "error">();
   /** The ids of the calls right after whose outcome a stored step was called. */
@@ -27,12 +29,12 @@ export class AttemptSteps {
 
   constructor(setbacks: readonly Setback[] = []) {
     this.#setbacks = setbacks;
+    this.#named = [...new Set(setbacks.flatMap(({ steps }) => steps))];
   }
 
   /** The ids of the setbacks' steps that have succeeded. */
   get succeeded(): readonly string[] {
-    const ids = this.#setbacks.flatMap(({ steps }) => steps);
-    return [...new Set(ids)].filter((id) => this.#stored.get(id) === "result");
+    return this.#named.filter((id) => this.#stored.get(id) === "result");
   }
 
   /** Takes the steps that earlier attempts have stored. Returns how many failures no longer count because of them. */

@@ -6,7 +6,8 @@
  *
  * Invariants: job.SB1. A setback stops counting only when all steps that it names have succeeded since. One that names
  * none counts for good. job.SB2. Other steps, checkpoints and cursors change no count, so a job that stores progress and
- * always fails still ends.
+ * always fails still ends. job.SB3. They are in the job's head, so their size is bounded. Beyond that bound an old one
+ * names fewer steps, but never none: it may stop counting early, and never counts for good.
  * Not here: which steps an attempt's end names (dispatch/attempt_steps.ts).
  * @module
  */
@@ -15,9 +16,10 @@ import type { Setback } from "./attempt/attempt.ts";
 import type { JobState } from "./state.ts";
 import type { JobPatch } from "./step.ts";
 
-/** They are in the job's head. The oldest of too many counts for good. */
-const SETBACKS_MAX = 20;
-const STEPS_MAX = 10;
+/** Of each kind. No job has so many failures or losses that count, so only postponements are ever joined. */
+const SETBACKS_MAX = 100;
+/** The different steps that all setbacks name. That is more than one for each, and all that an attempt reports. */
+const STEPS_MAX = 500;
 
 /** Notes a setback in the steps with these ids. */
 export function withSetback(
@@ -26,12 +28,32 @@ export function withSetback(
   unfinished: readonly string[] = [],
 ): JobPatch {
   if (unfinished.length === 0) return {};
-  const steps = unfinished.slice(0, STEPS_MAX).sort();
+  const steps = unfinished.toSorted();
   const same = setbacks.find((one) =>
     one.kind === kind && JSON.stringify(one.steps) === JSON.stringify(steps)
   );
-  const others = setbacks.filter((one) => one !== same).slice(1 - SETBACKS_MAX);
-  return { setbacks: [...others, { kind, steps, times: (same?.times ?? 0) + 1 }] };
+  const others = setbacks.filter((one) => one !== same);
+  const added = { kind, steps, times: (same?.times ?? 0) + 1 };
+  return { setbacks: withFewSteps([...withRoomFor(kind, others), added]) };
+}
+
+/** Joins the two oldest setbacks of a kind that has too many. */
+function withRoomFor(kind: Setback["kind"], setbacks: readonly Setback[]): readonly Setback[] {
+  const own = setbacks.filter((one) => one.kind === kind);
+  if (own.length < SETBACKS_MAX) return setbacks;
+  const [first, second] = [own[0]!, own[1]!];
+  const steps = [...new Set([...first.steps, ...second.steps])].sort();
+  const joined = { kind, steps, times: first.times + second.times };
+  return [joined, ...setbacks.filter((one) => one !== first && one !== second)];
+}
+
+/** Keeps a step of each setback, and then those of the latest ones (job.SB3). */
+function withFewSteps(setbacks: readonly Setback[]): readonly Setback[] {
+  const named = new Set(setbacks.map(({ steps }) => steps[0]!));
+  for (const { steps } of setbacks.toReversed()) {
+    for (const id of steps) if (named.size < STEPS_MAX) named.add(id);
+  }
+  return setbacks.map((one) => ({ ...one, steps: one.steps.filter((id) => named.has(id)) }));
 }
 
 /** How many setbacks of this kind no longer count when the steps with these ids have succeeded (job.SB1). */
@@ -40,8 +62,9 @@ export function recoveredTimes(
   kind: Setback["kind"],
   succeeded: readonly string[] = [],
 ): number {
+  const ids = new Set(succeeded);
   return setbacks
-    .filter((one) => one.kind === kind && one.steps.every((id) => succeeded.includes(id)))
+    .filter((one) => one.kind === kind && one.steps.every((id) => ids.has(id)))
     .reduce((sum, { times }) => sum + times, 0);
 }
 
@@ -51,8 +74,9 @@ export function afterRecovery(job: JobState, succeeded: readonly string[] | unde
   if (setbacks === undefined || succeeded === undefined) return job;
   const timesOf = (kind: Setback["kind"]) => recoveredTimes(setbacks, kind, succeeded);
   const next: Mutable<JobState> = rest;
+  const ids = new Set(succeeded);
   const left = setbacks
-    .map((one) => ({ ...one, steps: one.steps.filter((id) => !succeeded.includes(id)) }))
+    .map((one) => ({ ...one, steps: one.steps.filter((id) => !ids.has(id)) }))
     .filter(({ steps }) => steps.length > 0);
   if (left.length > 0) next.setbacks = left;
   const failures = timesOf("failure");

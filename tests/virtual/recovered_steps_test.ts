@@ -201,3 +201,46 @@ Deno.test("a step that was reported as running and then stored is not blamed for
   }
   assert.equal((await job(id)).state, "failed");
 });
+
+const range = (length: number) => Array.from({ length }, (_, at) => at);
+const AT_ONCE = { backoff: "fixed", base: "1s" } as const;
+
+/** Runs a step for each key side by side, and throws if one has. */
+async function together(ctx: HandlerContext, keys: number[], step: (key: number) => unknown) {
+  const ends = await Promise.allSettled(
+    keys.map((key) => ctx.step("send", () => step(key), { key })),
+  );
+  for (const end of ends) if (end.status === "rejected") throw end.reason;
+}
+
+Deno.test("a failure of 100 steps counts until the last of them has succeeded", async () => {
+  // Each attempt gets ten more of them done.
+  const { job } = await jobOf(
+    (ctx) => together(ctx, range(100), (key) => key < 10 * (ctx.attempt - 1) || broken()),
+    { retry: { attempts: 3, ...AT_ONCE } },
+  );
+  assert.deepEqual([job.state, job.attempts?.length, job.maxAttempts], ["failed", 3, 3]);
+});
+
+Deno.test("99 failures in different steps all stop counting, again and again", async () => {
+  let calls = 0;
+  const { job } = await jobOf(async (ctx) => {
+    const attempt = calls++;
+    for (const round of range(2)) {
+      // Each attempt fails in a step that the next ones skip, until the round's last makes up for all.
+      const own = attempt - 99 * round;
+      const keys = own < 99 ? [own] : range(99);
+      await together(ctx, keys.map((key) => 99 * round + key), () => own >= 99 || broken());
+    }
+  }, { retry: { attempts: 100, ...AT_ONCE } });
+  assert.deepEqual([job.state, calls, job.maxAttempts], ["completed", 199, 298]);
+});
+
+Deno.test("a job that fails in ever new steps ends", async () => {
+  let calls = 0;
+  const fresh = () => range(100).map((key) => 100 * calls + key);
+  const failing = await jobOf((ctx) => (calls++, together(ctx, fresh(), broken)), {
+    retry: { attempts: 30, ...AT_ONCE },
+  });
+  assert.deepEqual([failing.job.state, calls], ["failed", 30]);
+});

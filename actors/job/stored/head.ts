@@ -11,7 +11,7 @@
 import { actorId, type InstanceId } from "../../../runtime/ids.ts";
 import type { Mutable } from "../../../runtime/mutable.ts";
 import { withFields } from "../../../runtime/unreadable.ts";
-import type { Setback } from "../attempt/attempt.ts";
+import { decodeSetbacks, encodeSetbacks } from "./setbacks.ts";
 import type { BegunStep } from "../attempt/step_starts.ts";
 import type { JobSpec } from "../spec.ts";
 import type {
@@ -135,7 +135,7 @@ function annotationsOf(job: JobState): Record<string, unknown> {
   if (job.keyWarning !== undefined) notes.c = job.keyWarning;
   if (job.returns !== undefined) notes.r = job.returns;
   if (job.postponements !== undefined) notes.p = job.postponements;
-  if (job.setbacks !== undefined) notes.B = job.setbacks;
+  if (job.setbacks !== undefined) notes.B = encodeSetbacks(job.setbacks);
   if (job.recovered !== undefined) notes.N = job.recovered;
   if (job.cooldowns !== undefined) notes.q = job.cooldowns;
   if (job.waits !== undefined) notes.X = unheardIn(job.waits);
@@ -247,7 +247,7 @@ export function decodeHead(
   if (annotations.raw("F") !== undefined) job.followers = annotations.texts("F").map(actorId);
   if (returns !== null) job.returns = returns;
   if (annotations.raw("p") !== undefined) job.postponements = annotations.number("p", 0);
-  if (annotations.raw("B") !== undefined) job.setbacks = annotations.list("B").map(decodeSetback);
+  if (annotations.raw("B") !== undefined) job.setbacks = decodeSetbacks(annotations.list("B"));
   if (annotations.raw("N") !== undefined) job.recovered = annotations.number("N", 0);
   if (annotations.raw("q") !== undefined) job.cooldowns = annotations.number("q", 0);
   if (annotations.raw("C") !== undefined) job.leftChildren = decodeLeft(annotations.list("C"));
@@ -304,14 +304,6 @@ function decodeBegun(value: unknown): BegunStep {
     throw corrupt(WHAT, 'annotation "b" is not a list of steps');
   }
   return value as BegunStep;
-}
-
-function decodeSetback(value: unknown): Setback {
-  const { kind, steps, times } = Object(value);
-  if (typeof kind !== "string" || !Array.isArray(steps) || typeof times !== "number") {
-    throw corrupt(WHAT, 'annotation "B" is not a list of setbacks');
-  }
-  return value as Setback;
 }
 
 function encodeRunning(running: RunningAttempt, birthMs: number): readonly unknown[] {
