@@ -189,6 +189,17 @@ Deno.test("a person's cancellation and a deadline end a job that waits for a hel
   }
 });
 
+Deno.test("the rerun of a held job runs the failed child again that it keeps", async () => {
+  const { state, run, pass } = shop(() => {}, {
+    order: (ctx) => Promise.all([ctx.call("stock", null), ctx.step("book", () => 1)]),
+  });
+  const order = await run("order", { retry: HOLD });
+  state.hasStock = true;
+  await order.retry({ fromStep: "book" });
+  await pass();
+  assert.equal((await order.get()).state, "completed");
+});
+
 Deno.test("a retry lets such a job go on without any undo", async () => {
   for (const way of ["order", "stock", "rerun"]) {
     const { state, run, first, pass } = shop(

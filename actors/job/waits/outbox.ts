@@ -171,8 +171,10 @@ export function withChildNews(
     const cancel = attachedChildrenOf(before.waits).filter((child) => !kept.has(child));
     if (cancel.length > 0) news = { cancel }; // (waits.W11)
     if (waits?.open.some(({ fanOut }) => fanOut?.repair)) news = { ...news, fill: id };
-    if (isExhausted(before) && kept.size > 0) {
-      news = { ...news, retry: { parent: id, children: [...kept] }, fill: id }; // (waits.W12)
+    if (isExhausted(before)) { // (waits.W12)
+      waits = withFailedCalls(waits!, before.error, nowMs);
+      const children = childrenOf(waits).map(({ id }) => id);
+      if (children.length > 0) news = { ...news, retry: { parent: id, children }, fill: id };
     }
   } else if (waits !== undefined && (before.state !== "completed" || job.run !== before.run)) {
     const keepsFailed = before.state === "completed" || undefined;
