@@ -91,15 +91,16 @@ Deno.test("a trial replay on a real node", async (test) => {
     const printed = await command("next");
     assert.match(printed, /2 jobs of order\n.*signal "approval.*\n +strays-\d, strays-\d\n/);
     assert.match(printed, /Caused by NotCapable.*\n +reads\n/);
-    assert.match(printed, /Skipped: 1 job of order\n +its keys.*\n +moves\n/);
-    assert.match(printed, /^1 .*Replayed: 4\. Would stray: 3\. Warnings: 0\. Skipped: 1\.\n$/s);
+    assert.match(printed, /1 job of order\n.*with a new key.*\n +moves\n/);
+    assert.match(printed, /^1 .*Replayed: 5\. Would stray: 4\. Warnings: 0\. Skipped: 0\.\n$/s);
     assert.match(await command("missing"), /^2 orrery replay: the handlers can't be loaded/);
   });
 
   await test.step("with --fail-on-skipped, one job that it couldn't judge fails it", async () => {
     assert.match(await command("next", "--fail-on-skipped"), /^1 /);
-    const onlyMoves = NEW_CODE.replaceAll(/^ +if \(ctx.jobId.*$/gm, "");
-    await Deno.writeTextFile(workspace.path("next/order.js"), onlyMoves);
+    const postponing = NEW_CODE.replaceAll(/^ +if \(ctx.jobId.*$/gm, "")
+      .replace("run(ctx) {", `$& if (ctx.jobId === "moves") await ctx.postpone("1h");`);
+    await Deno.writeTextFile(workspace.path("next/order.js"), postponing);
     assert.match(await command("next"), /^0 .*Would stray: 0\. Warnings: 0\. Skipped: 1\.\n$/s);
     assert.match(await command("next", "--fail-on-skipped"), /^3 .*moves.*not all jobs could be/s);
   });

@@ -114,6 +114,8 @@ const CANCELS: Readonly<Record<string, SuiteStep>> = {
     const { id } = await client.submit({ name: "ledger", delay: "1h" });
     await client.send(`/job/${id}`, { method: "DELETE" });
     assert.equal((await client.send(`/job/${id}/retry`)).status, 200);
+    await client.reach(id, "scheduled");
+    assert.equal((await client.send(`/job/${id}/run`)).status, 200);
     assert.equal((await client.reach(id, "completed")).state, "completed");
   },
 
