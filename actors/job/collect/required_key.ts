@@ -1,12 +1,13 @@
 /**
- * RequiredKey: fails a list without a key instead of starting it, if its handler declares `collect.requireKey`. Its items
- * were accepted before that was known, and may belong to different users.
+ * RequiredKey: fails or holds a list without a key instead of starting it, if its handler declares `collect.requireKey`.
+ * Its items were accepted before that was known, and may belong to different users.
  * @module
  */
+import { failOrHold, type LastEnd } from "../failure/exhaustion.ts";
 import type { JobSpec } from "../spec.ts";
 import { isUntouched, isWaiting, type StartTerms } from "../start.ts";
 import type { JobState } from "../state.ts";
-import { type JobStep, transitionTo } from "../step.ts";
+import type { JobStep } from "../step.ts";
 
 export interface RequiredKeyTerms {
   /** Tells whether the job's handler declares `collect.requireKey`. */
@@ -17,7 +18,7 @@ export interface RequiredKeyTerms {
 export function failKeylessList(
   job: JobState,
   nowMs: number,
-  terms: RequiredKeyTerms & StartTerms,
+  terms: RequiredKeyTerms & StartTerms & LastEnd["terms"],
 ): JobStep | undefined {
   const { spec } = job;
   if (!spec.collect || spec.collect.key !== null) return undefined;
@@ -31,6 +32,5 @@ export function failKeylessList(
       "Submit each item of this job's payload again with its key. If they do belong together, " +
       "submit the payload as a whole list, with collect: false",
   };
-  const patch = { state: "failed", finishedAtMs: nowMs, waiting: null, error } as const;
-  return transitionTo(job, patch, { nowMs });
+  return failOrHold(job, { waiting: null, error }, { nowMs, terms });
 }
