@@ -17,6 +17,7 @@ async function assertGetsLists(client: Client, name: string): Promise<void> {
   const edited = client.job((await client.submit(name, 1)).id);
   await edited.cancel();
   await edited.retry({ payload: "alone" });
+  await edited.runNow();
   assert.deepEqual(await edited.result(), ["alone"], name);
 }
 
