@@ -43,7 +43,7 @@ Deno.test("programs of 0.8.0", async (test) => {
     assert.deepEqual(error, { error: null });
     const { replayed, strayed } = await worker.replay();
     assert.deepEqual([replayed, strayed], [1, []]);
-    await job.signal("paid");
+    await client.job(job.id).signal("paid");
     return { got: (await api.finish(job.id)).result, warnings };
   }
 
@@ -64,6 +64,6 @@ Deno.test("programs of 0.8.0", async (test) => {
       handlerWith("getter", "collect", { get: () => ({ wait: "1m" }) }),
     );
     assert.deepEqual(got, [INVOICE]);
-    assert.match(warnings.join(), /inherits `collect`.*make it a field/);
+    assert.deepEqual(warnings, []);
   });
 });

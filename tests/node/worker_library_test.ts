@@ -376,6 +376,7 @@ Deno.test("createWorker warns of a timeout that its fallback doesn't get", () =>
   };
   const fallback = () => {};
   assert.match(warningsOf({ fallback, timeout: "1m" }), /doesn't apply to the jobs of `fallback`/);
+  assert.throws(() => warningsOf({ fallback, timeout: "1m", handlers: [] }), /so remove it/);
   assert.equal(warningsOf({ timeout: "1m" }), "");
   for (const more of [{}, { timeout: "none" }, { defaults: "0.10" }]) {
     assert.equal(warningsOf({ fallback, ...more }), "");

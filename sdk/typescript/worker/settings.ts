@@ -179,6 +179,11 @@ export function settingsOf<Use>(options: GivenOptions<Use>): Settings {
   for (const option of ["timeout", "idleTimeout"] as const) {
     for (const warning of unitWarnings(option, options[option], TIMEOUT_UNIT)) warn(warning);
     if (fallback === undefined || (options[option] ?? NO_TIMEOUT) === NO_TIMEOUT) continue;
+    check(
+      options.handlers.length > 0,
+      `\`${option}\` applies only to \`handlers\`, so remove it, and submit the jobs of ` +
+        "`fallback` with a `timeout`",
+    );
     warn(
       `\`${option}\` doesn't apply to the jobs of \`fallback\`, which can run for ever: ` +
         `submit those with a \`timeout\`, and move the worker's into its handlers`,
@@ -258,19 +263,16 @@ function handlersOf(
       typeof definition === "object" && definition !== null,
       `handlers[${at}] must be a handler from defineJob, but is of type ${typeof definition}`,
     );
-    const { run, ...fields } = definition;
+    const { run, ...own } = definition;
+    // An inherited rule makes it get lists too, so the nodes must learn of it.
+    const collect = own.collect ?? declaredRule(definition);
+    const fields = collect === undefined ? own : { ...own, collect };
     const described = describe({ exportType: "object", runType: typeof run, fields }, defaults);
     const which = typeof fields.name === "string" ? `handler "${fields.name}"` : `handlers[${at}]`;
     if (described.kind === "problems") fail(`${which}: ${described.problems.join("; ")}`);
     const { description } = described;
     check(!handlers.has(description.name), `two handlers have the name "${description.name}"`);
     for (const warning of description.warnings) warn(`${which}: ${warning}`);
-    if (fields.collect === undefined && declaredRule(definition) !== undefined) {
-      warn(
-        `${which} inherits \`collect\`, so it gets lists, but the nodes don't learn that it ` +
-          "collects: make it a field of the handler, or rename it if it is no option",
-      );
-    }
     handlers.set(description.name, { definition, description, run: checkedRun(definition) });
   });
   return handlers;
