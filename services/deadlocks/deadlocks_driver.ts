@@ -210,7 +210,10 @@ export class Deadlocks {
 }
 
 const ADVICE = "Use ctx.call (in Go, orrery.Call), which frees the job's slot while it waits. " +
-  "A job with the same ordered or unique key can only run afterwards, so don't wait for it";
+  "A job with the same ordered or unique key can only run afterwards, so don't wait for it. " +
+  "If the handler gives up this wait by itself, as in a race against a timer, give that limit to " +
+  "the wait: in JavaScript `signal: AbortSignal.timeout(ms)`, in Python `timeout`, in Go a " +
+  "context with a deadline";
 
 function slotsOf(kind: "node" | "worker", id: string, slots: number | null | undefined): Room {
   const size = slots ?? Infinity;

@@ -222,6 +222,13 @@ Deno.test("a wait with a signal of its own lasts until that aborts", async () =>
   assert.equal(await resultAfter("1s"), "too late");
 });
 
+Deno.test("a race that an async function hides is refused with the way to give its limit", async () => {
+  const { resultAfter } = await waitingWith((job, _, work) =>
+    Promise.race([(async () => await job.result())(), work])
+  );
+  assert.match(String(await resultAfter("3s")), /against a timer.*signal: AbortSignal\.timeout/);
+});
+
 Deno.test("a wait that may or may not hold up its handler is refused after a minute", async () => {
   const { resultAfter } = await waitingWith(RACES["Promise.race"]!);
   assert.equal(await resultAfter("58s"), null);
