@@ -1,9 +1,9 @@
 /**
- * ArriveBy: the header by which a client says when it may have gone on at another node.
+ * ArriveBy: the header by which a client says when it may have given a request up.
  *
  * Intuition: a system goes on sending a request after its program has closed the connection. When a cut link works
  * again, the request arrives, and would undo what its client has done since. The deadline is by the node's own clock,
- * which `/readyz` tells, so the two clocks need not agree.
+ * which `/readyz` and the refusal tell, so the two clocks need not agree.
  *
  * Invariants: http.AB1. A write that arrives after its deadline does nothing. http.AB2. Nor does one without a body whose
  * deadline passes before its handler begins, as when the node stands still while it checks the caller.
@@ -38,12 +38,14 @@ export function latenessProblem(headers: Headers, clock: Clock): Problem | null 
   const deadline = headers.get("arrive-by");
   if (deadline === null) return null;
   if (!/^\d{1,15}$/.test(deadline)) return INVALID;
-  const lateMs = Math.floor(clock.wallMs()) - Number(deadline);
+  const nodeTime = Math.floor(clock.wallMs());
+  const lateMs = nodeTime - Number(deadline);
   if (lateMs <= 0) return null;
   return new Problem(
     "late-request",
-    `the request arrived ${lateMs} ms after its Arrive-By, so its client may have gone on at ` +
-      "another node; nothing was accepted. A slow upload through a proxy that buffers it needs a " +
-      "later Arrive-By. Otherwise check the network and the node's load",
+    `the request arrived ${lateMs} ms after its Arrive-By, so its client may have repeated it ` +
+      "since; nothing was accepted. A slow upload through a proxy that buffers it needs a " +
+      "later Arrive-By. Otherwise check the network, the client's clock and the node's load",
+    { members: { nodeTime } },
   );
 }

@@ -5,6 +5,8 @@
  * since the first try, finding no job proves nothing. Such a repetition may find its job, but never creates one.
  * @module
  */
+import { TOMBSTONE_KEPT_MS } from "../../actors/job/tombstone.ts";
+import type { Clock } from "../../runtime/clock.ts";
 import { invalid, Problem } from "./problem.ts";
 import type { RequestHeader } from "./request_headers.ts";
 
@@ -35,6 +37,26 @@ export const RETRY_AGE: RequestHeader<RetryAges> = {
   },
 };
 
+/** An age at which a repetition creates nothing, s. */
+const ANY_AGE_S = 1e9;
+
+/**
+ * For submissions. The first try's `Arrive-By` was no later than its repetition's. If that lets it arrive after the
+ * repetition's job has given up its id (job.TS2), the repetition creates none.
+ */
+export function retryAgeOfJobs(clock: Pick<Clock, "wallMs">): RequestHeader<RetryAges> {
+  return {
+    ...RETRY_AGE,
+    read(headers) {
+      const ageOf = RETRY_AGE.read(headers);
+      if (ageOf === NONE || ageOf instanceof Problem) return ageOf;
+      const leftMs = Number(headers.get("arrive-by")) - clock.wallMs();
+      const isBounded = leftMs <= TOMBSTONE_KEPT_MS - UNDER_WAY_MS_MAX;
+      return isBounded ? ageOf : (index) => ageOf(index) && ANY_AGE_S;
+    },
+  };
+}
+
 /** Tells whether what was created `ageS` ago may be deleted by now, if it runs for no time after `dueInMs`. */
 export function mayBeDeleted(
   { completedMs, failedMs }: { readonly completedMs: number; readonly failedMs: number },
@@ -48,17 +70,31 @@ export function mayBeDeleted(
 export function untraceable(thing: "job" | "flow", id: string): Problem {
   const detail = `there is no ${thing} ${id}, but an earlier try of this request may have ` +
     "created it, and it may have been purged since, or deleted after a short retention. It was " +
-    "not created again: check whether it has run";
+    `not created again: check whether it has run, and if not, submit it as a new ${thing}. If ` +
+    "that try was a moment ago, also check that the client's clock isn't minutes ahead";
   return new Problem("unknown-outcome", detail, { members: { repeatable: false } });
 }
 
-/** The warning for a repeated signal that was new to its job, unless that job was there before the first try. */
-export function repeatedSignalWarning(
+const NEWER_JOB = new Problem(
+  "unknown-outcome",
+  "the job with this id is newer than an earlier try of this signal, which an earlier job may " +
+    "have got. It was not sent again: if it is meant for the new job, send it as a new signal",
+  { members: { repeatable: false } },
+);
+
+/**
+ * For a repeated signal: the refusal if its job is newer than the first try, and a warning if they are too close in time
+ * to tell, as when a program submits a job and signals it at once.
+ */
+export function objectionToRepeatedSignal(
   createdAtMs: number | undefined,
   { ageS, nowMs }: { readonly ageS: number; readonly nowMs: number },
-): string | undefined {
+): Problem | string | undefined {
+  if (createdAtMs === undefined) return undefined;
+  // A second for the rounding of the age, and two for the clocks of the nodes.
+  if (createdAtMs > nowMs - 1_000 * (ageS - 3)) return NEWER_JOB;
   // A second more, for the way of the repetition.
-  if (createdAtMs !== undefined && createdAtMs < nowMs - 1_000 * (ageS + 1)) return undefined;
+  if (createdAtMs < nowMs - 1_000 * (ageS + 1)) return undefined;
   return "an earlier try of this call got no answer, and the job may be newer than that try. If " +
     "another job had this id before, it may have got the signal too: check that, or give each job " +
     "an id of its own";

@@ -15,7 +15,7 @@ import { invalid, Problem } from "../http/problem.ts";
 import { keyReused, missing, unmetProblem } from "../http/refusals.ts";
 import { JsonText, Reply } from "../http/reply.ts";
 import { IDEMPOTENCY_KEY } from "../http/request_headers.ts";
-import { repeatedSignalWarning, RETRY_AGE } from "../http/retry_age.ts";
+import { objectionToRepeatedSignal, RETRY_AGE } from "../http/retry_age.ts";
 import { type Route, route } from "../http/route.ts";
 import { standInError } from "../observe/stand_ins.ts";
 import { durationText, jobId } from "../schemas/fields.ts";
@@ -68,7 +68,7 @@ function signalRoute(bodies: BodyReader, clock: Clock): Route {
       "Retry-Age": {
         ...RETRY_AGE,
         description: "When you repeat a signal whose outcome is unknown: the seconds since that " +
-          "try began, rounded up. The answer warns if another job may have had the id then",
+          "try began, rounded up. If the job is newer than that try, the answer is a 504, or close to it a warning",
       },
     },
     rawBody: { schema: z.unknown().meta({ id: "SignalBody" }), types: JSON_TYPES },
@@ -92,8 +92,9 @@ function signalRoute(bodies: BodyReader, clock: Clock): Route {
       if (hidden !== undefined) return invalid([hidden]);
       const tried = { ageS: headers["Retry-Age"](0), nowMs: clock.wallMs() };
       const repeated = tried.ageS > 0
-        ? repeatedSignalWarning((await jobs.get(id))?.job.createdAtMs, tried)
+        ? objectionToRepeatedSignal((await jobs.get(id))?.job.createdAtMs, tried)
         : undefined;
+      if (repeated instanceof Problem) return repeated;
       const outcome = await jobs.signal(id, {
         name,
         body,

@@ -35,6 +35,8 @@ import { TestExecutor } from "./test_executor.ts";
 export interface TestParts {
   /** A replay's mismatch holds its job, as on a real node; absent: it fails it. */
   readonly holdsJobs?: boolean;
+  /** `Date.now()` follows its clock. Otherwise the deadlines that clients give to their requests mean nothing to it. */
+  readonly clientsHaveItsClock?: boolean;
   readonly handlers: readonly AnyJob[];
   readonly middleware?: readonly Middleware[];
   /** Fields of `cluster.json`. */
@@ -145,13 +147,18 @@ export function makeWorld({ handlers, config: given, startMs, ...parts }: TestPa
   const declaring = declarations.start();
   const hasSchedules = executor.handlers().some(({ schedule }) => schedule !== undefined);
   // A test's first request finds the declared schedules.
-  const fetch: Gateway["fetch"] = (...request) => declaring.then(() => gateway.fetch(...request));
+  const fetch: Gateway["fetch"] = (request, ...more) => {
+    if (!parts.clientsHaveItsClock) request.headers.delete("arrive-by");
+    return hasSchedules
+      ? declaring.then(() => gateway.fetch(request, ...more))
+      : gateway.fetch(request, ...more);
+  };
   return {
     clock,
     store,
     system,
     memory,
-    gateway: hasSchedules ? { ...gateway, fetch } : gateway,
+    gateway: { ...gateway, fetch },
     jobs: services.jobs,
     startMonitors: () => alerts.start(),
     working: () => executor.running,

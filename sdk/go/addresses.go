@@ -166,7 +166,7 @@ func (v *nodeVisit) isToBeSentAgain(status int, body []byte) bool {
 	if v == nil || v.arriveBy == "" {
 		return false
 	}
-	isLate := status == http.StatusServiceUnavailable && bytes.Contains(body, []byte(`"urn:orrery:problem:late-request"`))
+	isLate := isLateRequest(status, body)
 	needed := min(2*time.Since(v.deadline.Add(-v.allowed)), responseTimeout)
 	// A proxy answers 502 if the node's refusal comes while it is still passing the body on.
 	if !isLate && status != http.StatusBadGateway || needed <= v.allowed {

@@ -54,6 +54,7 @@ type Client struct {
 	sleep     func(context.Context, time.Duration) error
 
 	streamSilenceMax time.Duration
+	arrival          *arrival
 
 	// Both are nil if calls don't share requests.
 	batcher *batcher
@@ -89,6 +90,7 @@ func NewClient(options ClientOptions) (*Client, error) {
 		sleep:    sleep,
 
 		streamSilenceMax: streamSilenceMax,
+		arrival:          new(arrival),
 		noSerialUntilMs:  new(atomic.Int64),
 	}
 	if len(urls) > 1 {
@@ -155,7 +157,8 @@ type request struct {
 	isStream       bool        // it only reads, and may stay open for long
 	retryAges      []*retryAge // one for each job or flow that it submits
 
-	first *firstAttempt // nil unless its first attempt was made already
+	first   *firstAttempt // nil unless its first attempt was made already
+	lateFor *nodeTime     // nil unless the node has refused this attempt for the time of our own clock
 
 	// onFirstLine asks for early verdicts, and gets the first line of a 200 as soon as it arrives.
 	onFirstLine func([]byte)
@@ -283,6 +286,11 @@ func (c *Client) sendOnce(ctx context.Context, req request, timeout time.Duratio
 		res.Body.Close()
 		return c.sendOnce(ctx, req, timeout)
 	}
+	if isLateRequest(res.StatusCode, body) && req.lateFor == nil && (visit == nil || visit.arriveBy == "") {
+		res.Body.Close()
+		req.lateFor = c.arrival.note(body)
+		return c.sendOnce(ctx, req, timeout)
+	}
 	if res.StatusCode >= http.StatusMultipleChoices {
 		return response{header: res.Header, body: body}, withRedirect(refusalOf(res.StatusCode, body), res.Header)
 	}
@@ -344,8 +352,8 @@ func (c *Client) openAt(ctx context.Context, address *url.URL, req request) (*ht
 	if req.slowRequest != "" {
 		out.Header.Set("Slow-Request", req.slowRequest)
 	}
-	if req.arriveBy != "" {
-		out.Header.Set("Arrive-By", req.arriveBy)
+	if arriveBy := cmp.Or(req.arriveBy, c.arrival.header(req)); arriveBy != "" {
+		out.Header.Set("Arrive-By", arriveBy)
 	}
 	if req.lastEventID != "" {
 		out.Header.Set("Last-Event-ID", req.lastEventID)

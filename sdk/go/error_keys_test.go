@@ -44,3 +44,38 @@ func TestTheKeyOfAnErrorTellsSinceWhenItsJobMayExist(t *testing.T) {
 	outcomes, err := client.SubmitMany(t.Context(), []JobRequest{testJob.Request(nil, nil)})
 	equal(t, asError[*UnknownOutcomeError](err).IdempotencyKey, "orrery-job-"+outcomes[0].ID)
 }
+
+func TestTheKeyOfASignalTellsSinceWhenItMayHaveArrived(t *testing.T) {
+	options := func(key string) *SubmitOptions {
+		return &SubmitOptions{Unique: &Unique{Key: "k"}, Signal: &Signal{Name: "s"}, IdempotencyKey: key}
+	}
+	for mishap, isRepetition := range map[string]bool{"lost": true, "refused": false} {
+		client, first := scripted(mishap, mishap, mishap)
+		_, err := testJob.Submit(t.Context(), client, nil, options(""))
+		again := options(asError[*UnknownOutcomeError](err).IdempotencyKey)
+		client, api := scripted(`202 {"id":"j"}`)
+		must(testJob.Submit(t.Context(), client, nil, again))
+		equal(t, api.requests[0].Header.Get("Idempotency-Key"), first.requests[0].Header.Get("Idempotency-Key"))
+		equal(t, api.requests[0].Header.Get("Retry-Age") != "", isRepetition)
+		if isRepetition {
+			client, api = scripted(`202 {"id":"j"}`, `202 {"id":"j"}`)
+			must(client.SubmitMany(t.Context(), []JobRequest{testJob.Request(nil, options("")), testJob.Request(nil, again)}))
+			equal(t, api.requests[0].Header.Get("Retry-Age"), "")
+			equal(t, api.requests[1].Header.Get("Retry-Age") != "", true)
+		}
+	}
+}
+
+func TestTheGeneratedIDOfAnUnknownOutcomeIsSentAsARepetition(t *testing.T) {
+	for own, isRepetition := range map[string]bool{"": true, newJobID(): false} {
+		client, _ := scripted("lost", "lost", "lost")
+		outcomes, _ := client.SubmitMany(t.Context(), []JobRequest{testJob.Request(nil, &SubmitOptions{ID: own})})
+		again := &SubmitOptions{ID: outcomes[0].ID}
+		client, api := scripted(`202 {"id":"j"}`, `202 {"jobs":[{"index":0,"id":"j"}]}`)
+		must(testJob.Submit(t.Context(), client, nil, again))
+		must(client.SubmitMany(t.Context(), []JobRequest{testJob.Request(nil, again)}))
+		for _, request := range api.requests {
+			equal(t, request.Header.Get("Retry-Age") != "", isRepetition)
+		}
+	}
+}

@@ -2,7 +2,6 @@ package orrery
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 )
 
@@ -42,5 +41,5 @@ func keyForSignal(ctx context.Context) string {
 				"outside of steps. Send it in a step, or give it an IdempotencyKey")
 		}
 	}
-	return "orrery-signal-" + rand.Text() // by this beginning, the node deletes its receipt with a purged job
+	return "orrery-unsent-" + newJobID()
 }

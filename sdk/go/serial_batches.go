@@ -47,12 +47,14 @@ func (c *Client) submitSerially(ctx context.Context, items []*bulkItem, stops si
 }
 
 // fitting returns the submissions of the first items that fit into one request, at least one.
-// A signal that is held back gets into no batch.
+// A signal that is held back or repeated gets into no batch.
 func fitting(items []*bulkItem, stops signalStops) (texts [][]byte) {
 	size := 0
 	for i, item := range items {
-		texts = append(texts, batchItem(request{body: item.text, idempotencyKey: item.job.Options.IdempotencyKey}))
-		if size += len(texts[i]) + 1; size > callsBytesMax || len(item.text) > callBytesMax || stops.holdsBack(item.job.Options) {
+		key, age := readKeyOfSignal(item.job.Options.IdempotencyKey)
+		texts = append(texts, batchItem(request{body: item.text, idempotencyKey: key}))
+		isAlone := !age.since.IsZero() || stops.holdsBack(item.job.Options)
+		if size += len(texts[i]) + 1; size > callsBytesMax || len(item.text) > callBytesMax || isAlone {
 			return texts[:max(1, i)]
 		}
 	}

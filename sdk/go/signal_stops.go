@@ -28,7 +28,8 @@ func (s signalStops) noteFailure(o SubmitOptions, err error) {
 func behindStop(o SubmitOptions, wasSent bool) error {
 	const detail = "an earlier signal of its key was not accepted; send both again in their order"
 	if wasSent {
-		return &UnknownOutcomeError{IdempotencyKey: o.IdempotencyKey, Err: errors.New("orrery: " + detail)}
+		key, _ := readKeyOfSignal(o.IdempotencyKey)
+		return &UnknownOutcomeError{IdempotencyKey: key, Err: errors.New("orrery: " + detail)}
 	}
 	return &RefusedError{Status: http.StatusServiceUnavailable, Title: "Not sent", Detail: detail}
 }

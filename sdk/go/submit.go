@@ -46,7 +46,7 @@ func (c *Client) submit(ctx context.Context, job JobRequest) (Accepted, error) {
 // submitAfter goes on from the first attempt, or makes that too if it is nil.
 func (c *Client) submitAfter(ctx context.Context, job JobRequest, first *firstAttempt) (Accepted, error) {
 	// A job whose id the client chose can't be made twice, and costs the store less than one with a key.
-	key, generated, age := job.Options.IdempotencyKey, "", retryAge{}
+	key, generated, age := job.Options.IdempotencyKey, "", ageOfGivenID(job.Options.ID)
 	if job.Options.ID == "" && !job.Options.sharesKey() {
 		if key == "" {
 			generated = newJobID()
@@ -56,8 +56,11 @@ func (c *Client) submitAfter(ctx context.Context, job JobRequest, first *firstAt
 		job.Options.ID = generated
 	}
 	isSignal := job.Options.sendsSignal()
-	if isSignal && key == "" {
-		key = keyForSignal(ctx)
+	if isSignal {
+		if key == "" {
+			key = keyForSignal(ctx)
+		}
+		key, age = readKeyOfSignal(key)
 	}
 	body, err := job.MarshalJSON()
 	if err != nil {
@@ -92,6 +95,9 @@ func (c *Client) submitAfter(ctx context.Context, job JobRequest, first *firstAt
 	}
 	if unknown, ok := errors.AsType[*UnknownOutcomeError](err); ok && generated != "" && !isFinal(err) {
 		unknown.IdempotencyKey = keyOfError(generated, age)
+	}
+	if unknown, ok := errors.AsType[*UnknownOutcomeError](err); ok && isSignal && age.since.IsZero() {
+		unknown.IdempotencyKey = keyOfUnsentSignal(unknown.IdempotencyKey)
 	}
 	if res.inDoubt && isOwnConflict(err) && !isSignal {
 		conflict := asError[*RefusedError](err)

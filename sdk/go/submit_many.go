@@ -55,7 +55,7 @@ func (c *Client) SubmitMany(ctx context.Context, jobs []JobRequest) ([]Outcome, 
 			return nil, fmt.Errorf("jobs[%d]: %w", i, err)
 		}
 		outcomes[i].ID = job.Options.ID
-		items[i] = &bulkItem{job: jobs[i], text: text, outcome: &outcomes[i]}
+		items[i] = &bulkItem{job: jobs[i], text: text, outcome: &outcomes[i], retryAge: ageOfGivenID(jobs[i].Options.ID)}
 		if job.Options.sendsSignal() && job.Options.IdempotencyKey == "" {
 			items[i].job.Options.IdempotencyKey = keyForSignal(ctx)
 		}
@@ -102,7 +102,11 @@ func (c *Client) submitChunk(ctx context.Context, chunk []*bulkItem) {
 	for _, item := range chunk {
 		item.outcome.Err = c.settle(ctx, item)
 		unknown := asError[*UnknownOutcomeError](item.outcome.Err)
-		if unknown != nil && item.job.Options.ID == "" && !isFinal(unknown) {
+		if unknown == nil || item.job.Options.ID != "" {
+			continue
+		}
+		noteDoubtful(item.outcome.ID)
+		if !isFinal(unknown) {
 			// The jobs of a request can share its error.
 			key := keyOfError(item.outcome.ID, item.retryAge)
 			item.outcome.Err = &UnknownOutcomeError{IdempotencyKey: key, Err: unknown.Err}

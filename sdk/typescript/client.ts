@@ -59,7 +59,13 @@ import type {
 import { type CallOptions, JobHandle } from "./client/job_handle.ts";
 import { newJobId } from "./client/job_ids.ts";
 import { writeJob } from "./client/json_text.ts";
-import { keyOfError } from "./client/error_keys.ts";
+import {
+  ageOfGivenId,
+  keyOfError,
+  keyOfUnsentSignal,
+  noteDoubtful,
+  readKeyOfSignal,
+} from "./client/error_keys.ts";
 import { keyForSignal } from "./client/random_key.ts";
 import type { JobFilter, QueryOf } from "./client/requests.ts";
 import { type FirstAttempt, SerialBatches } from "./client/serial_batches.ts";
@@ -498,11 +504,13 @@ export class Client<Handlers extends object = Unchecked> {
     const written = jobs.map((job, at) => {
       const id = job.id ?? (sharesKey(job) ? undefined : newJobId());
       const sent = sentSignalOf(job);
-      const key = sent && String(job.idempotencyKey ?? keyForSignal());
+      const { key, retryAge } = sent && job.idempotencyKey != null
+        ? readKeyOfSignal(String(job.idempotencyKey))
+        : { key: sent && keyForSignal(), retryAge: ageOfGivenId(job.id) };
       const fields = sent ? { id, signal: sent, idempotencyKey: undefined } : { id };
       const request = Object.assign({}, withWholeDelay(job), fields);
       const { text, bigint } = writeJob(request, `jobs[${at}]`);
-      return { id: id!, text, bigint, key };
+      return { id: id!, text, bigint, key, retryAge };
     });
     const stoppedKeys = new Set<string | undefined>();
     const isStopped = (at: number) => !!written[at]!.key && stoppedKeys.has(jobs[at]!.unique?.key);
@@ -517,11 +525,12 @@ export class Client<Handlers extends object = Unchecked> {
       if (way !== "bulk") {
         const part = written.slice(from, until);
         const mustWait = (at: number) =>
-          isStopped(from + at) || this.#submitter.hasCallBefore(jobs[from + at]!);
+          isStopped(from + at) || part[at]!.retryAge.ageS > 0 ||
+          this.#submitter.hasCallBefore(jobs[from + at]!);
         for await (const attempts of this.#serial.firstAttempts(part, mustWait, signal)) {
           for (const first of attempts) {
             const at = outcomes.length;
-            const [job, { key }] = [jobs[at]!, written[at]!];
+            const [job, { key, retryAge }] = [jobs[at]!, written[at]!];
             if (first?.attempt.kind === "answer") {
               const { id, deduplicated = null, warnings } = first.attempt.body;
               const made = { bigint: written[at]!.bigint, deduplicated, warnings, isSignal: !!key };
@@ -529,7 +538,12 @@ export class Client<Handlers extends object = Unchecked> {
             } else if (isStopped(at)) { // (client.SS1)
               outcomes.push(behindStop(first?.attempt, key!));
             } else {
-              const outcome = await this.#submitKeyed(job, { first, signal, key });
+              const outcome = await this.#submitKeyed(job, {
+                first,
+                signal,
+                key,
+                isRepeated: retryAge.ageS > 0,
+              });
               const isStop = key && "problem" in outcome &&
                 (outcome.kind === "unknown" || stopsKey(outcome.problem.status));
               if (isStop) stoppedKeys.add(job.unique?.key);
@@ -547,6 +561,7 @@ export class Client<Handlers extends object = Unchecked> {
         const isOurs = fate.kind === "exists" && (job.id == null ||
           fate.doubtful &&
             await this.#submitter.isSame(id, { name: job.name, payload: job.payload, signal }));
+        if (fate.kind === "unknown" && job.id == null) noteDoubtful(id);
         if (isOurs === undefined) {
           outcomes.push({ kind: "unknown", id, problem: unknownOutcome(409) });
         } else if (fate.kind === "unknown" && job.id == null && fate.problem.repeatable !== false) {
@@ -638,16 +653,20 @@ export class Client<Handlers extends object = Unchecked> {
 
   async #submitKeyed(
     { name, payload, ...how }: ListedJob,
-    { first, signal, key }: {
+    { first, signal, key, isRepeated }: {
       /** The Idempotency-Key of a signal. */
       readonly key: string | undefined;
+      /** An earlier call may have sent it. */
+      readonly isRepeated: boolean;
       readonly first: FirstAttempt | undefined;
       readonly signal: AbortSignal | undefined;
     },
   ): Promise<BulkOutcome> {
     const keyed = key === undefined ? undefined : { idempotencyKey: key };
     try {
-      const options = { ...how, ...keyed ?? (signal && { signal }) };
+      const options = key === undefined
+        ? { ...how, ...signal && { signal } }
+        : { ...how, idempotencyKey: isRepeated ? key : keyOfUnsentSignal(key) };
       const made = await this.#submitter.submit(name, payload, options, first, signal);
       return { kind: "accepted", job: new JobHandle(this.#requester, made.id, made) };
     } catch (error) {

@@ -19,7 +19,7 @@ import { addressOf } from "../../http/connection.ts";
 import { invalid, Problem } from "../../http/problem.ts";
 import { failureProblem, type Unexpected } from "../../http/refusals.ts";
 import { checkIdempotencyKey, traceIdOf, TRACEPARENT } from "../../http/request_headers.ts";
-import { RETRY_AGE, type RetryAges } from "../../http/retry_age.ts";
+import { retryAgeOfJobs, type RetryAges } from "../../http/retry_age.ts";
 import { type Route, route, type RouteRequest } from "../../http/route.ts";
 import { BATCH_SUBMISSIONS_MAX, JSON_DEPTH_MAX } from "../../limits.ts";
 import { answerWarnings } from "./answer_warnings.ts";
@@ -33,7 +33,7 @@ import { type SubmissionParser, submissionProblem } from "./submission_parser.ts
 
 /** What the route needs. */
 export interface BatchDeps {
-  readonly clock: Pick<Clock, "monotonicMs">;
+  readonly clock: Pick<Clock, "monotonicMs" | "wallMs">;
   readonly order: BatchOrder;
   readonly audit: Audit | undefined;
   readonly bodies: BodyReader;
@@ -100,7 +100,7 @@ export function batchRoute(deps: BatchDeps): Route {
       "Each submission has its own idempotency key and trace, and gets the status and the " +
       "problem that `POST /job` would return. The client libraries use this route for " +
       "concurrent calls. To import a large number of jobs, use `POST /jobs`.",
-    headers: { "Retry-Age": RETRY_AGE, traceparent: TRACEPARENT },
+    headers: { "Retry-Age": retryAgeOfJobs(deps.clock), traceparent: TRACEPARENT },
     rawBody: { schema: batchOf(jobRequestSchema), types: JSON_TYPES, isCompared: true },
     responses: {
       200: { description: "The outcome of each submission, in order", schema: batchResponseSchema },

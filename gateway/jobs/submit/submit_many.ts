@@ -28,7 +28,7 @@ import type { Lifecycle } from "../../http/lifecycle.ts";
 import { addressOf } from "../../http/connection.ts";
 import { invalid, Problem } from "../../http/problem.ts";
 import { traceId } from "../../http/request_headers.ts";
-import { RETRY_AGE, type RetryAges } from "../../http/retry_age.ts";
+import { retryAgeOfJobs, type RetryAges } from "../../http/retry_age.ts";
 import { type Route, route, type RouteRequest } from "../../http/route.ts";
 import { BULK_IN_FLIGHT_MAX, BULK_ITEMS_MAX, JOB_STREAMS_MAX } from "../../limits.ts";
 import { bulkResponseSchema } from "../job_responses.ts";
@@ -86,7 +86,7 @@ export function bulkRoute(deps: BulkDeps): Route {
       "rejected without affecting the others. The response is sent after the last line. With " +
       `Accept: ${LINES} it is streamed instead: one line per job as soon as it is durable, ` +
       "then a summary line. Read a streamed response while you write.",
-    headers: { "Retry-Age": RETRY_AGE },
+    headers: { "Retry-Age": retryAgeOfJobs(deps.clock) },
     rawBody: { schema: z.array(jobRequestSchema).max(BULK_ITEMS_MAX), types: TYPES },
     responses: { 202: { description: "The result for each job", schema: bulkResponseSchema } },
     handle: async (request, caller) => {

@@ -20,7 +20,7 @@ import {
   type RequestHeader,
   TRACEPARENT,
 } from "../../http/request_headers.ts";
-import { RETRY_AGE } from "../../http/retry_age.ts";
+import { retryAgeOfJobs } from "../../http/retry_age.ts";
 import { type Route, route } from "../../http/route.ts";
 import type { ScheduleParser } from "../../schedules/schedule_parser.ts";
 import { creationResult, idempotencyKeyProblem } from "../../schedules/schedule_results.ts";
@@ -76,7 +76,7 @@ export function submitRoute({ clock, bodies, submissions, ...deps }: SubmitDeps)
       "Batch-Token": BATCH_TOKEN,
       "Idempotency-Key": IDEMPOTENCY_KEY,
       "Prefer": PREFER,
-      "Retry-Age": RETRY_AGE,
+      "Retry-Age": retryAgeOfJobs(clock),
       "traceparent": TRACEPARENT,
     },
     rawBody: { schema: jobRequestSchema, types: JSON_TYPES, isCompared: true },

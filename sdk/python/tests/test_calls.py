@@ -64,6 +64,31 @@ def test_signals_behind_an_unknown_one_can_be_sent_again_in_order() -> None:
     ]
 
 
+@pytest.mark.parametrize(("status", "is_repetition"), [(504, True), (503, False)])
+def test_the_key_of_a_signal_tells_whether_it_may_have_arrived(
+    status: int, is_repetition: bool
+) -> None:
+    error, [first], _ = play(Calls(1).submit(SIGNAL), answer(status))
+    listed: Any = {**SIGNAL, "idempotency_key": error.idempotency_key}
+    for call in Calls(1).submit(SIGNAL, error.idempotency_key), Calls(1).submit_many([listed]):
+        _, [again], _ = play(call, answer(202, {"id": "j"}))
+        assert again.headers["idempotency-key"] == first.headers["idempotency-key"]
+        assert ("retry-age" in again.headers) == is_repetition
+    if is_repetition:
+        _, both, _ = play(Calls(1).submit_many([SIGNAL, listed]), *[answer(202, {"id": "j"})] * 2)
+        assert ["retry-age" in one.headers for one in both] == [False, True]
+
+
+@pytest.mark.parametrize("own", [{}, {"id": "1" * 26}])
+def test_the_generated_id_of_an_unknown_outcome_is_sent_as_a_repetition(own: Any) -> None:
+    job: Any = {"name": "a", **own}
+    [outcome], _, _ = play(Calls(1).submit_many([job]), answer(504))
+    job["id"] = outcome.id
+    for call in Calls(1).submit(job), Calls(1).submit_many([job]):
+        _, [again], _ = play(call, answer(503))
+        assert ("retry-age" in again.headers) == (not own)
+
+
 def test_a_conflict_that_is_not_about_the_id_is_a_refusal() -> None:
     error, _, _ = play(Calls(2).submit({"name": "a"}), answer(409, {"status": 409}))
     assert error.status == 409

@@ -7405,7 +7405,7 @@ export interface operations {
             readonly header?: {
                 /** @description 1 to 255 visible characters; the job takes one signal with this name and key */
                 readonly "Idempotency-Key"?: string;
-                /** @description When you repeat a signal whose outcome is unknown: the seconds since that try began, rounded up. The answer warns if another job may have had the id then */
+                /** @description When you repeat a signal whose outcome is unknown: the seconds since that try began, rounded up. If the job is newer than that try, the answer is a 504, or close to it a warning */
                 readonly "Retry-Age"?: string;
             };
             readonly path: {

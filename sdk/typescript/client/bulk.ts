@@ -32,6 +32,8 @@ export const CHUNK_CHARS_MAX = 4 * 1024 * 1024;
 export interface BulkItem {
   /** JSON, with an id. */
   readonly text: string;
+  /** Default: no earlier call has tried it. */
+  readonly retryAge?: RetryAge;
 }
 
 /** Why one job of many was refused. */
@@ -102,9 +104,9 @@ async function submitChunk(
   chunk: readonly BulkItem[],
   signal: AbortSignal | undefined,
 ): Promise<BulkItemOutcome[]> {
-  const all = chunk.map(({ text }): Sending => ({
+  const all = chunk.map(({ text, retryAge = new RetryAge() }): Sending => ({
     text,
-    retryAge: new RetryAge(),
+    retryAge,
     isInDoubt: false,
     fate: undefined,
   }));

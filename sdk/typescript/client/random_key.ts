@@ -2,6 +2,7 @@
  * RandomKey: names that nobody else chooses.
  * @module
  */
+import { newJobId } from "./job_ids.ts";
 
 /** 128 random bits as text. `crypto.randomUUID` is missing where a browser's page came without TLS. */
 export function newKey(): string {
@@ -12,7 +13,7 @@ export function newKey(): string {
 /** For a signal whose sender has given no key. A handler that is being replayed hears of it (handler/replay/resent_signals.ts). */
 export function keyForSignal(): string {
   (globalThis as ReplayHolder)[Symbol.for("orrery.replay")]?.getStore()?.();
-  return `orrery-signal-${newKey()}`; // By this beginning, the node deletes its receipt with a purged job.
+  return `orrery-signal-${newJobId()}`; // By this beginning, the node deletes its receipt with a purged job.
 }
 
 type ReplayHolder = Record<symbol, { getStore(): (() => void) | undefined } | undefined>;

@@ -26,6 +26,7 @@ import {
   hasStrayComma,
   type Visit,
 } from "./addresses.ts";
+import { Arrival } from "./arrival.ts";
 import { type RetryAge, retryAgeHeader, wasNotSent } from "./retry_age.ts";
 import {
   isOutcomeUnknown,
@@ -168,6 +169,7 @@ export class Requester {
   // Private at run time too: whoever prints a job prints what it holds.
   readonly #options: ClientOptions;
   readonly #addresses: Addresses;
+  readonly #arrival = new Arrival();
   /** By order key: resolves when the calls so far have ended. */
   readonly #turns = new Map<string, Promise<void>>();
   readonly wait: Wait;
@@ -301,15 +303,25 @@ export class Requester {
    * One attempt, whose headers were checked; a write that only its deadline has stopped is sent again within it. Rejects
    * with an `UnsendableError`, or the signal's reason.
    */
-  async attempt<Body>(request: WrittenRequest): Promise<Attempt<Body>> {
-    const { signal } = request;
+  attempt<Body>(request: WrittenRequest): Promise<Attempt<Body>> {
+    return this.#attempt(request);
+  }
+
+  /** `late`: the node's refusal of this attempt, for the time of our own clock. */
+  async #attempt<Body>(request: WrittenRequest, late?: ProblemDocument): Promise<Attempt<Body>> {
+    const { signal, path } = request;
     signal?.throwIfAborted();
     this.#checked();
     const choosing = this.#addresses.choosing();
     if (choosing) await unlessAborted(choosing, signal);
     const { url } = this;
     const deadline = (request.method ?? "GET") === "GET" ? undefined : this.#addresses.deadline();
-    const exchange = this.exchange(request, undefined, deadline);
+    const arriveBy = deadline || request.method !== "POST"
+      ? deadline?.header
+      : late
+      ? this.#arrival.after(late, path)
+      : this.#arrival.header(path);
+    const exchange = this.exchange(request, undefined, { deadline, arriveBy });
     const unwatch = onAbort(signal, () => exchange.abort(signal?.reason));
     let response: HttpResponse;
     try {
@@ -327,7 +339,8 @@ export class Requester {
       // A proxy answers 502 if the node's refusal comes while it is still passing the body on.
       const hasMoreTime = deadline && (isLate || status === 502) &&
         this.#addresses.allowMoreThan(deadline);
-      if (isLate && hasMoreTime) return await this.attempt(request);
+      if (isLate && hasMoreTime) return await this.#attempt(request);
+      if (isLate && !deadline && !late) return await this.#attempt(request, problem);
       return { kind: "refused", problem, afterMs: retryAfterMs(headers) };
     }
     const body = (text === "" ? null : this.read(text, request.bigint)) as Body;
@@ -338,14 +351,17 @@ export class Requester {
   exchange(
     request: WrittenRequest,
     onText?: (text: string) => void,
-    deadline?: Deadline,
+    { deadline, arriveBy }: {
+      readonly deadline?: Deadline | undefined;
+      readonly arriveBy?: string | undefined;
+    } = {},
   ): Exchange {
     const { method = "GET", path, text: body } = request;
     const transport = this.#checked().get(this.url)!;
     const url = addressOf(this.url, path);
     const isStream = onText !== undefined;
     const headers = this.#headersOf(request);
-    if (deadline) headers["arrive-by"] = deadline.header;
+    if (arriveBy) headers["arrive-by"] = arriveBy;
     const exchange = transport({ url, method, headers, body, onText });
     const visit = this.#addresses.visit({ giveUp: exchange.abort, isStream, deadline });
     const timer = setTimeout(

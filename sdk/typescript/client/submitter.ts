@@ -18,8 +18,14 @@ import { sentSignalOf } from "../../../handler/attempt/sent_signal.ts";
 import { withWholeDelay } from "../../../runtime/whole_delay.ts";
 import { segment } from "./address.ts";
 import { Batcher, type Deduplicated, type SubmitRequest } from "./batcher.ts";
-import { keyOfError, readKeyOfError } from "./error_keys.ts";
-import { RetryAge } from "./retry_age.ts";
+import {
+  ageOfGivenId,
+  keyOfError,
+  keyOfUnsentSignal,
+  readKeyOfError,
+  readKeyOfSignal,
+} from "./error_keys.ts";
+import type { RetryAge } from "./retry_age.ts";
 import { isIdTaken, RefusedError, unknownOutcome, UnreachableError } from "./failures.ts";
 import type { Submission } from "./job_handle.ts";
 import { newJobId } from "./job_ids.ts";
@@ -37,6 +43,13 @@ export interface Submitted {
   readonly name: string;
   readonly payload: unknown;
   readonly signal: AbortSignal | undefined;
+}
+
+/** How a call's repetitions are recognised: by a generated id, or by an Idempotency-Key. */
+interface Naming {
+  readonly id?: string;
+  readonly key?: string;
+  readonly retryAge?: RetryAge;
 }
 
 /** Submits the jobs of one client. */
@@ -78,15 +91,11 @@ export class Submitter {
     const isSignal = sent !== undefined;
     const signal = isSignal ? abort : given;
     const isNamed = how.id !== undefined || sharesKey(how) || isSignal;
-    const { id: generated, retryAge = new RetryAge() }: { id?: string; retryAge?: RetryAge } =
-      isNamed
-        ? {}
-        : idempotencyKey == null
-        ? { id: newJobId() }
-        : readKeyOfError(idempotencyKey) ?? {};
-    const key = generated === undefined
-      ? idempotencyKey ?? (isSignal ? keyForSignal() : undefined)
-      : undefined;
+    const { id: generated, key, retryAge = ageOfGivenId(how.id) }: Naming = idempotencyKey == null
+      ? isSignal ? { key: keyForSignal() } : isNamed ? {} : { id: newJobId() }
+      : isSignal
+      ? readKeyOfSignal(idempotencyKey)
+      : !isNamed && readKeyOfError(idempotencyKey) || { key: idempotencyKey };
     const headers = key === undefined ? MINIMAL : { ...MINIMAL, "idempotency-key": key };
     if (key !== undefined) checkHeaders(headers);
     const id = generated ?? how.id;
@@ -118,7 +127,13 @@ export class Submitter {
       if (isItem && how.collect === undefined) this.#collecting.add(name);
       return { id, bigint, deduplicated: merged, warnings, isSignal };
     } catch (error) {
-      if (isSignal) throw error;
+      if (isSignal) {
+        const isFailure = error instanceof UnreachableError || error instanceof RefusedError;
+        if (isFailure && error.idempotencyKey !== undefined && retryAge.ageS === 0) {
+          error.idempotencyKey = keyOfUnsentSignal(error.idempotencyKey);
+        }
+        throw error;
+      }
       const isNew = generated !== undefined && idempotencyKey == null;
       if (isNew && error instanceof RefusedError && isIdTaken(error.problem)) {
         return { id: generated, bigint, deduplicated: null };

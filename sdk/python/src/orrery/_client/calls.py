@@ -35,7 +35,14 @@ from .._values.durations import Duration, milliseconds
 from .._values.json_text import to_bytes, to_text
 from .batch_format import batch_item
 from .deadlock_checks import CheckedWait, awaiting
-from .error_keys import key_for_id, read_key
+from .error_keys import (
+    age_of_given_id,
+    key_for_id,
+    key_of_unsent_signal,
+    note_doubtful,
+    read_key,
+    read_key_of_signal,
+)
 from .failover import Failover
 from .hidden_values import read_shown_job, require_values
 from .item_ids import is_list_id, item_id, needs_item_id
@@ -229,14 +236,15 @@ def _key_of_signal(given: str | None) -> str:
     """Nothing else tells a repetition, which may meet another job of the signal's unique key."""
     if given is None:
         # By this beginning, the node deletes its receipt with a purged job.
-        return f"orrery-signal-{secrets.token_hex(16)}"
+        return f"orrery-signal-{new_id()}"
     return check_header(given, "the idempotency key")
 
 
-def _key_of_signal_by_key(given: str | None) -> str:
+def _key_of_signal_by_key(given: str | None) -> tuple[str, RetryAge]:
     if given is None:
         warn_of_resent_signal()
-    return _key_of_signal(given)
+        return _key_of_signal(None), RetryAge()
+    return read_key_of_signal(_key_of_signal(given))
 
 
 def _unknown(item: _BulkItem, problem: Mapping[str, Any]) -> Outcome:
@@ -248,6 +256,8 @@ def _unknown(item: _BulkItem, problem: Mapping[str, Any]) -> Outcome:
 def _with_key(item: _BulkItem) -> Outcome:
     """Its outcome, with the key that repeats it if that is unknown and its id was generated."""
     outcome, problem = item.outcome, item.outcome.problem or {}
+    if outcome.kind == "unknown" and outcome.id and not item.has_own_id:
+        note_doubtful(outcome.id)
     is_open = outcome.kind == "unknown" and problem.get("repeatable") is not False
     if not is_open or item.key is None or _way_of(item.request) != "bulk":
         return outcome
@@ -296,7 +306,13 @@ class Calls:
 
     def submit(self, request: Mapping[str, Any], key: str | None = None) -> Call[Submitted]:
         if "signal" in request:
-            return (yield from self._submit(request, _key_of_signal_by_key(key)))
+            key, age = _key_of_signal_by_key(key)
+            try:
+                return (yield from self._submit(request, key, age=age))
+            except (RefusedError, UnreachableError) as error:
+                if error.idempotency_key and age.seconds == 0:
+                    error.idempotency_key = key_of_unsent_signal(key)
+                raise
         earlier = read_key(key or "")
         if any(name in request for name in ("id", *_SHARED_KEYS)) or not (earlier or key is None):
             return (yield from self._submit(request, key))
@@ -358,7 +374,7 @@ class Calls:
                 body,
                 headers,
                 repeatable,
-                [age or RetryAge()],
+                [age or age_of_given_id(request.get("id"))],
                 plain,
                 first,
                 is_harmful_late,
@@ -392,14 +408,19 @@ class Calls:
             options = {"payload": None, **job, "name": None}
             request = job_request(job["name"], options, f"the payload of job {at}")
             has_own_id = "id" in request
-            is_signal = "signal" in request
-            key = _key_of_signal_by_key(request.pop("idempotencyKey", None)) if is_signal else None
+            key, age = None, age_of_given_id(request.get("id"))
+            if "signal" in request:
+                key, age = _key_of_signal_by_key(request.pop("idempotencyKey", None))
             way = _way_of(request)
             if not has_own_id and way == "bulk":
                 request["id"] = new_id()
                 key = key_for_id(request["id"], may_exist=True)
-            item = _BulkItem(request, has_own_id, to_bytes(request, f"job {at}"), key)
+            item = _BulkItem(
+                request, has_own_id, to_bytes(request, f"job {at}"), key, retry_age=age
+            )
             size += len(item.body) + 1
+            if way == "serial" and age.seconds > 0:
+                way = "alone"  # A serial batch has only first tries.
             is_apart = way == "alone" or way != last_way
             if is_apart or size > _BULK_BYTES_MAX or len(batches[-1]) == _BULK_JOBS_MAX:
                 batches.append([])
@@ -724,7 +745,7 @@ class Calls:
                 return _unknown(item, BEHIND_STOP)
             return Outcome("refused", None, BEHIND_STOP)
         try:
-            submitted = yield from self._submit(request, item.key, first=first)
+            submitted = yield from self._submit(request, item.key, first=first, age=item.retry_age)
             return Outcome("accepted", submitted.id, warnings=submitted.warnings)
         except RefusedError as error:
             stops.note_refusal(request, error.status, error.doubtful)

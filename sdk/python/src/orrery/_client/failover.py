@@ -10,6 +10,7 @@ from collections.abc import AsyncIterator, Callable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from .._errors import UnreachableError
+from .._protocol.arrival import LATE
 from .._protocol.http import Response, Transport, urls_of
 from .._protocol.per_process import PerProcess
 from .._protocol.tls import TlsSettings
@@ -20,7 +21,6 @@ logger = logging.getLogger("orrery")
 
 _CONNECT_SECONDS = SILENT_SECONDS + 1
 """A request that has no connection yet can't be given up."""
-_LATE = "urn:orrery:problem:late-request"
 _SLOW_LINK_SECONDS = 60
 """A link counts as slow for so long after a write has come too late."""
 
@@ -85,7 +85,7 @@ class Failover:
             if method != "GET":
                 self._chosen()  # Its call needs to know the store of the next node.
             raise
-        is_late = response.status == 503 and response.body.get("type") == _LATE
+        is_late = response.status == 503 and response.body.get("type") == LATE
         needed = min(2 * (time.monotonic() - visit.began), timeout)
         # A proxy answers 502 if the node's refusal comes while it is still passing the body on.
         if visit.deadline and (is_late or response.status == 502) and needed > allowed:

@@ -21,6 +21,7 @@ from urllib.parse import urlsplit
 from .._errors import RefusedError, UnreachableError, UnsendableError
 from .._values.parsing import parse
 from .._version import SDK_NAME
+from .arrival import LATE, SUBMISSIONS, Arrival
 from .async_connection import AsyncConnection
 from .per_process import PerProcess
 from .plain_response import PlainResponse
@@ -122,6 +123,7 @@ class Transport:
             self._headers["authorization"] = f"Bearer {check_header(self.key, 'the key')}"
         self._pool = PerProcess(Pool)
         self._connect_seconds = connect_seconds
+        self._arrival = Arrival()
         self.is_aborted = False
 
     def send(
@@ -135,7 +137,34 @@ class Transport:
         on_transfer: OnTransfer | None = None,
         on_open: OnOpen | None = None,
     ) -> Response:
-        """Sends one request, once. Raises an `UnreachableError` if there is no response."""
+        """Sends one request. Raises an `UnreachableError` if there is no response.
+
+        Only a submission that the node has refused for the time of our clock is sent again.
+        """
+
+        def once(more: Mapping[str, str]) -> Response:
+            sent = {**given, **more}
+            return self._send_once(method, path, body, timeout, sent, on_line, on_transfer, on_open)
+
+        given = headers or {}
+        if path not in SUBMISSIONS or method != "POST" or "arrive-by" in given:
+            return once({})
+        response = once(self._arrival.header())
+        if response.status == 503 and response.body.get("type") == LATE:
+            return once(self._arrival.after(response.body))
+        return response
+
+    def _send_once(
+        self,
+        method: str,
+        path: str,
+        body: bytes | None,
+        timeout: float,
+        headers: Mapping[str, str],
+        on_line: OnLine | None,
+        on_transfer: OnTransfer | None,
+        on_open: OnOpen | None,
+    ) -> Response:
         with self._sending(method, path, body, timeout, headers, on_open) as connection:
             sock = connection.sock
             response = connection.getresponse()
