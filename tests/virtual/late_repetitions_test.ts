@@ -24,6 +24,7 @@ function setup({ aheadMs = 0, attempts = 2 } = {}) {
   ];
   const world = makeWorld({
     handlers,
+    config: {},
     startMs: startMs += 1_000 * MINUTE_MS,
     clientsHaveItsClock: true,
   });
