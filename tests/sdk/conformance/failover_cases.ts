@@ -153,13 +153,15 @@ export const FAILOVER_CASES: Readonly<Record<string, (scene: Scene) => Promise<v
     // The first node was checked, but hasn't told its time. The next check tells one of long ago.
     const statuses = [503];
     first.refusalHeaders = { "node-time": "1" };
+    const hasUsedThatTime = () =>
+      callsAt(first).some(({ headers }) => Number(headers["arrive-by"]) < HOUR_MS);
     first.refuses = (request) => {
       if (!isCheck(request)) return statuses.shift();
-      if (callsAt(first).some(({ headers }) => headers["arrive-by"])) first.refusalHeaders = {};
+      if (hasUsedThatTime()) first.refusalHeaders = {};
       return 204;
     };
     await ok(client, submission(scene, "unique", { uniqueKey: scene.queue }));
-    assert.ok(callsAt(first).some(({ headers }) => Number(headers["arrive-by"]) < HOUR_MS));
+    assert.ok(hasUsedThatTime());
     assert.deepEqual([await payloads(scene), callsAt(second)], [["unique"], []]);
   },
 
