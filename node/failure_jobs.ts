@@ -5,7 +5,7 @@
  * Not here: when it is created, and its payload (actors/job/failure/on_failure.ts).
  * @module
  */
-import type { FailedJob } from "../actors/job/failure/on_failure.ts";
+import type { FailureSource } from "../actors/job/failure/on_failure.ts";
 import { RETRY_DEFAULT, TEMPLATE_DEFAULTS } from "../actors/job/spec.ts";
 import { companionId } from "../actors/job/submitting/ids.ts";
 import { submittedName } from "../actors/job/submitting/names_driver.ts";
@@ -16,7 +16,7 @@ import { currentJob } from "../gateway/schedules/own_options.ts";
 
 /** `defaults` are those of the jobs that handlers submit. */
 export function failureJobOf(
-  { id, spec, createdAtMs, version }: FailedJob,
+  { id, spec, createdAtMs, version }: FailureSource,
   defaults: JobDefaults,
 ): Submission | undefined {
   const name = defaults.optionsOf?.(spec.name, spec.queue)?.onFailure;

@@ -136,7 +136,15 @@ export const UPFRONT_KEPT_MS = 600_000;
 
 /** The job with the retention that it has in an ordinary flow. */
 export function keptForFlow<Job extends JobTemplate>(job: Job): Job {
-  const kept = (ms: number) => Math.max(ms, FLOW_JOB_KEPT_MIN_MS);
   const { completedMs, failedMs } = job.retention;
-  return { ...job, retention: { completedMs: kept(completedMs), failedMs: kept(failedMs) } };
+  const retention = {
+    completedMs: flowRetentionOf(completedMs),
+    failedMs: flowRetentionOf(failedMs),
+  };
+  return { ...job, retention };
+}
+
+/** How long an ordinary flow keeps a job that asks for `ms`. */
+export function flowRetentionOf(ms: number): number {
+  return Math.max(ms, FLOW_JOB_KEPT_MIN_MS);
 }

@@ -5,7 +5,7 @@
  * API adds is left out. A job that has begun is no request: it would do its work twice.
  * @module
  */
-import { FLOW_JOB_KEPT_MIN_MS } from "../../actors/flow/spec.ts";
+import { flowRetentionOf } from "../../actors/flow/spec.ts";
 import type { Document } from "../../sdk/typescript/client.ts";
 import type * as api from "../../sdk/typescript/client/api_types.ts";
 
@@ -173,7 +173,7 @@ function jobWithUnits({ timeout, ...job }: Document): Document {
 /** Exports of 0.10.0 show the retention that was asked for, also where a flow keeps its jobs longer. */
 function jobOfFlow(job: Document): Document {
   const kept = Object.entries(job["retention"] as Record<string, number>)
-    .map(([end, ms]) => [end, Math.max(ms, FLOW_JOB_KEPT_MIN_MS)]);
+    .map(([end, ms]) => [end, flowRetentionOf(ms)]);
   return jobWithUnits({ ...job, retention: Object.fromEntries(kept) });
 }
 

@@ -18,14 +18,14 @@ import type { Submission } from "../submitting/submission.ts";
 import { specOfChild } from "../submitting/submission_drafts.ts";
 
 /** The end of a job. A later job with its id has another `createdAtMs`. */
-export interface FailedJob extends Pick<JobState, "spec" | "createdAtMs"> {
+export interface FailureSource extends Pick<JobState, "spec" | "createdAtMs"> {
   readonly id: Submission["id"];
   readonly version: number;
 }
 
 export interface OnFailureTerms {
   /** The job for this failure, without its payload; undefined: the handler names none. */
-  readonly failureJobOf: (failed: FailedJob) => Submission | undefined;
+  readonly failureJobOf: (failed: FailureSource) => Submission | undefined;
 }
 
 /** (job.OF1) */
