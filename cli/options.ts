@@ -72,7 +72,9 @@ export const OPTIONS = {
   "from-turn": text("N", "with --from-step: the Nth use of a repeated name; default: 1"),
   "rerun-id": text("TEXT", "with --from-step: rerun each job only once for this id"),
   "only-items": flag("with --from-step: keep the steps of other keys"),
-  "only-failed": flag("with --from-step of a fan-out: run only its failed and skipped items"),
+  "only-failed": flag(
+    "with --from-step: run only the failed step or call, or a fan-out's failed and skipped items",
+  ),
   "with-worker": flag("run the handler in a worker of your own, instead of the node's sandbox"),
   "typescript": flag("as --with-worker, but write the worker, handler and test in TypeScript"),
   "python": flag("write a handler for orrery-worker, and its test, in Python"),

@@ -35,7 +35,8 @@ export const rerunShape = {
   }),
   onlyFailed: z.boolean().optional().meta({
     description:
-      "With `fromStep` of a fan-out: only its failed, cancelled and skipped items run, and the others keep their results.",
+      "With `fromStep` of a fan-out: only its failed, cancelled and skipped items run, and the others keep their results. " +
+      "With a step or call whose stored error has failed the job: it runs again, and the work after that error stays.",
   }),
 };
 

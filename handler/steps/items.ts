@@ -15,7 +15,7 @@ import type { Listeners } from "../waits/watched.ts";
 /** A step or wait with a key. */
 export interface ItemUse {
   readonly key: string;
-  readonly listeners: Listeners;
+  readonly listeners: Pick<Listeners, "interest">;
   /** Another item was under way at some time during it. */
   isInBranch: boolean;
   /** Its kind and name, without the key. */
@@ -46,7 +46,7 @@ export class Items {
   #lastEnd: ItemEnd | undefined;
 
   /** Undefined: it has no key. */
-  begin(named: Pick<Use, "kind" | "name">, listeners: Listeners): ItemUse | undefined {
+  begin(named: Pick<Use, "kind" | "name">, listeners: ItemUse["listeners"]): ItemUse | undefined {
     const key = keyOf(named.name);
     if (key === undefined) return undefined;
     if (!this.#keys.has(key)) this.#keys.set(key, { number: this.#keys.size, changes: [] });

@@ -67,7 +67,8 @@ export async function prepareCompletion(
     );
   }
   if (state !== "failed") return { message, warnings: [] };
-  const { standing, parent } = await new Standings(system).of(id, job);
+  const standings = new Standings(system);
+  const { standing, parent } = await standings.of(id, job);
   const whom = parent ? `its parent ${parent.id}` : "its parent";
   if (standing === "untold") {
     return refusal(`${whom} is about to get its error, and may handle it: try again in a moment`);
@@ -87,8 +88,8 @@ export async function prepareCompletion(
   }
   const kept = `${whom} keeps the failure that it has stored. A fan-out takes the result when it ` +
     "is repaired with --only-failed";
-  const warnings = standing === "counted" ? [kept] : [];
-  const planner = new Planner(system, { ...request, nowMs: clock.wallMs() });
+  const warnings = standing === "counted" || standing === "ignored" ? [kept] : [];
+  const planner = new Planner(system, { ...request, nowMs: clock.wallMs() }, standings);
   const plan = await planner.ofChange({ id, job });
   if ("kind" in plan) return plan;
   const followUp = followUpOfPlan(plan, request) ?? (plan.flowJob && flowFollowUp(id, request));

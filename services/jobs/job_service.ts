@@ -98,7 +98,7 @@ import { unlessHeld } from "./submit/held_queue.ts";
 import { keyWithin } from "./submit/unique_ids.ts";
 import { rerunJob, RERUNS_IN_FLIGHT_MAX } from "./rerun/rerun.ts";
 import { RetryWarnings } from "./retry_warnings.ts";
-import { refusalOfChild } from "./standing.ts";
+import { refusalOfChild, refusalOfStanding, Standings } from "./standing.ts";
 import { prepareAmendment } from "./amendment.ts";
 import { retakeUniqueKey } from "./unique_retry.ts";
 import { NEEDS_UPGRADE, type VersionGate } from "../versions/version_gate.ts";
@@ -264,10 +264,12 @@ class Jobs implements JobService {
     if (!job) return await this.#retry(id, terms, undefined);
     const subject = { id: actorId(id), job };
     const nowMs = this.#deps.clock.wallMs();
-    const plan = await refusalOfChild(this.#system, id, terms) ??
-      await new Planner(this.#system, { ...terms, nowMs }).of(subject);
+    const standings = new Standings(this.#system);
+    const plan = refusalOfStanding(job, await standings.of(subject.id, job), terms) ??
+      await new Planner(this.#system, { ...terms, nowMs }, standings).of(subject);
     if ("kind" in plan) return plan;
-    const warnings = await new RetryWarnings(this.#system, terms).of(subject.id, job, { plan });
+    const warnings = await new RetryWarnings(this.#system, terms)
+      .of(subject.id, job, { plan, standings });
     const outcome = isPlainRetry(terms) && plan.stops.length > 0
       ? await this.#retryByPlan(id, terms, plan)
       : await this.#followed(

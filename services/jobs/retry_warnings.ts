@@ -17,7 +17,7 @@ import { readParentResults } from "./in_flow/parent_results.ts";
 import { followerWarnings, stalePlanWarnings } from "./in_flow/stale_plan.ts";
 import type { RetryOptions } from "./requests.ts";
 import { type FanOutWithFailures, readFanOutsWithFailures } from "./rerun/failed_items.ts";
-import { Standings, warningsOfStanding } from "./standing.ts";
+import { type Standings, warningsOfStanding } from "./standing.ts";
 import { storedKey } from "./submit/shared_key.ts";
 import { uniqueHashOf } from "./submit/unique_ids.ts";
 
@@ -30,20 +30,21 @@ const SOON_DELETED =
 /** For the jobs of one request. */
 export class RetryWarnings {
   readonly #ofParents = new Map<string, readonly FanOutWithFailures[]>();
-  readonly #standings: Standings;
 
   constructor(
     private readonly system: Pick<ActorSystem, "read" | "readAll" | "journal">,
     private readonly terms: RetryOptions,
-  ) {
-    this.#standings = new Standings(system);
-  }
+  ) {}
 
   /** `job` is as it was before the retry. With `followsParent`, it gets its parents' new results. Rejects with `Fault`. */
   async of(
     id: ActorId,
     job: JobState,
-    { followsParent = false, plan }: { readonly followsParent?: boolean; readonly plan: Plan },
+    { followsParent = false, plan, standings }: {
+      readonly followsParent?: boolean;
+      readonly plan: Plan;
+      readonly standings: Standings;
+    },
   ): Promise<string[]> {
     const warnings = followsParent
       ? await followerWarnings(this.system, { id, job }, this.terms)
@@ -53,7 +54,7 @@ export class RetryWarnings {
       ...plan.repaired.has(id) ? [] : await this.#asParent(id, job),
       ...(await Promise.all(plan.unrepaired.map((one) => this.#ofChild(one, job)))).flat(),
       ...plan.ancestors.length > 0 ? [] : await this.#asItem(id, job),
-      ...warningsOfStanding(await this.#standings.of(id, job)),
+      ...warningsOfStanding(await standings.of(id, job)),
       ...await this.#asReceiver(id, job),
       ...warnings,
       ...await stalePlanWarnings(this.system, { id, job, followsParent }, this.terms),

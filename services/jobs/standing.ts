@@ -5,12 +5,12 @@
  * child for which its parent has failed stands as that parent does.
  *
  * Invariant: services.ST1. A retry runs no child whose error its parent has got, or is about to get, and has not failed
- * for. If nobody can know what the parent has made of the error, only a retry does that names the child, or that
- * asks for a repetition.
+ * for, unless it asks for a repetition. If no stored work can have replaced the child's, a retry that names it does too.
  * Not here: the inbox and alerts (actors/job/waits/handled.ts).
  * @module
  */
-import { isMarker } from "../../actors/job/attempt/waits.ts";
+import { withoutKey } from "../../actors/job/attempt/keys.ts";
+import { isMarker, waitId, type WaitKey } from "../../actors/job/attempt/waits.ts";
 import { isExhausted } from "../../actors/job/failure/hold.ts";
 import { ownJob } from "../../actors/job/ownership.ts";
 import type { JobState } from "../../actors/job/state.ts";
@@ -42,34 +42,41 @@ export type Standing =
   | "cause"
   /** Its parent has gone on without it. */
   | "handled"
-  /** Its parent has stored its failure, and may or may not look at it: it is an item, or detached. */
+  /** It is an item, or detached. Its parent has stored its failure, and work that may replace it has followed, or may yet. */
   | "counted"
-  /** Its parent, or the run that called it, no longer exists. */
+  /** The same, but its parent has ended without such work. */
+  | "ignored"
+  /** It belongs to an earlier run of its parent, whose work another run has repeated or gone on from. */
+  | "outdated"
+  /** Its parent no longer exists, or the child is detached and its parent has continued as new. */
   | "orphan";
 
 export interface ChildStanding {
   readonly standing: Standing;
   /** The ancestor whose reaction decides, if it exists. For `cause` and `awaited`, that is the job's own parent. */
   readonly parent?: { readonly id: ActorId; readonly job: JobState };
+  /** For `counted`: that ancestor's call or fan-out. */
+  readonly wait?: WaitKey | undefined;
   /** It is `awaited` by a parent that has been retried, and is about to retry it. */
   readonly isUnderWay?: true;
 }
 
 /** How a retry has come to a job. */
-interface RetryReach {
+interface RetryReach extends Pick<RetryOptions, "fromStart" | "fromStep"> {
   /** A filter has selected it for a plain retry, so nobody has asked for it, or for a repetition. */
   readonly isBlind?: boolean;
-  /** A request for it alone runs it from its start or from a step, and so asks for a repetition. */
-  readonly repeats?: boolean;
+  readonly isOneOfMany?: boolean;
 }
 
 /** Each may have megabytes. */
 const PARENTS_KEPT_MAX = 16;
 
 const UNSURE = {
-  counted: "its parent has stored its failure, and may have made up for it",
+  ignored: "its parent has stored its failure, and may have made up for it outside of steps",
   orphan: "the run of its parent no longer exists, and may have made up for its failure",
 } as const;
+
+const FROM_START = "retry this job with fromStart: true, which gives it a new idempotency key";
 
 /** For the jobs of one request, or one page of it: siblings share the reading of their parent. Its methods reject with `Fault`. */
 export class Standings {
@@ -95,11 +102,11 @@ export class Standings {
       return { standing: job.handled ? "handled" : "orphan" };
     }
     const parent = { id: parentId, job: stored };
-    const standing = await this.#beside(parent, id, job);
+    const { standing, wait } = await this.#beside(parent, id, job);
     if (standing === "awaited" && isCalledAgain(id, job, stored) && stored.finishedAtMs === null) {
       return { standing, parent, isUnderWay: true };
     }
-    if (standing !== "cause" && standing !== "awaited") return { standing, parent };
+    if (standing !== "cause" && standing !== "awaited") return { standing, parent, wait };
     const above = await this.of(parentId, stored);
     return ["own", "awaited", "cause"].includes(above.standing) ? { standing, parent } : above;
   }
@@ -108,28 +115,32 @@ export class Standings {
     parent: NonNullable<ChildStanding["parent"]>,
     id: ActorId,
     job: JobState,
-  ): Promise<Standing> {
+  ): Promise<Pick<ChildStanding, "standing" | "wait">> {
     const base = fanOutOfItem(id);
     const open = parent.job.waits?.open.find(({ child }) => child === (base ?? id));
     if (open !== undefined) {
       const isTaken = open.fanOut?.active.includes(itemIndexOf(id, open.child!)!) === false;
       const isToRepair = open.fanOut?.repair !== undefined && isCalledAgain(id, job, parent.job);
-      return isTaken && !isToRepair ? "counted" : standingInWait(job, open, parent.job);
+      if (!isTaken || isToRepair) return { standing: standingInWait(job, open, parent.job) };
+      return { standing: parent.job.finishedAtMs === null ? "counted" : "ignored", wait: open };
     }
-    if (causesOf(parent.job).some(({ child }) => child === id)) return "cause";
-    if (job.spec.isAttached) return "handled";
+    if (causesOf(parent.job).some(({ child }) => child === id)) return { standing: "cause" };
+    if (job.spec.isAttached) return { standing: "handled" };
     const lines = await this.#historyOf(parent);
-    const ended = lines.flatMap((line) => "wait" in line ? line.wait : [])
+    const wait = lines.flatMap((line) => "wait" in line ? line.wait : [])
       .findLast(({ child }) => child === (base ?? id));
-    if (ended === undefined) return "orphan";
-    if (ended.detached) return hasOutlived(job, parent.job) ? "own" : "counted";
-    if (base === undefined) return "handled";
-    if (parent.job.state !== "failed" && !isExhausted(parent.job)) return "counted";
-    const entries = entriesOf(parent.job, lines);
-    const fanOut = entries.find(({ kind, name, turn }) =>
-      kind === "each" && name === ended.name && turn === ended.turn
-    )!;
-    return entries.some((one) => !isMarker(one.name) && follows(one, fanOut)) ? "counted" : "cause";
+    if (wait === undefined) {
+      const hasContinued = base === undefined && parent.job.waits?.continuedAtMs !== undefined;
+      return { standing: hasContinued ? "orphan" : "outdated" };
+    }
+    if (wait.detached && hasOutlived(job, parent.job)) return { standing: "own" };
+    if (!wait.detached && base === undefined) return { standing: "handled" };
+    const entries = entriesOf(parent.job, lines).filter(({ name }) => !isMarker(name));
+    const own = entries.find(({ id }) => id === waitId(wait))!;
+    if (entries.some((one) => follows(one, own))) return { standing: "counted", wait };
+    const hasFailed = parent.job.state === "failed" || isExhausted(parent.job);
+    if (hasFailed && !wait.detached) return { standing: "cause" };
+    return { standing: mayHandOn(parent) ? "counted" : "ignored", wait };
   }
 
   /** Empty if it can't be read. */
@@ -149,8 +160,14 @@ function hasEndedBadly({ state }: JobState): boolean {
   return state === "failed" || state === "cancelled";
 }
 
+/** Tells whether the job may yet begin other work, or other jobs have got its outcome and may have begun some. */
+function mayHandOn({ id, job }: NonNullable<ChildStanding["parent"]>): boolean {
+  const { finishedAtMs, submitted = [], spec: { flowId } } = job;
+  return finishedAtMs === null || submitted.length > 0 || isChildId(id) || flowId !== undefined;
+}
+
 function hasOutlived(child: JobState, { finishedAtMs }: JobState): boolean {
-  return finishedAtMs !== null && finishedAtMs <= child.finishedAtMs!;
+  return finishedAtMs !== null && finishedAtMs < child.finishedAtMs!;
 }
 
 function beganAgainSince({ againMs = -Infinity }: OpenWait, child: JobState): boolean {
@@ -171,24 +188,24 @@ function standingInWait(child: JobState, wait: OpenWait, parent: JobState): Stan
   return beganAgainSince(wait, child) || isNoOutcome ? "awaited" : "untold";
 }
 
-/** The same as {@link refusalOfStanding} for a request that is about to retry this job. Rejects with `Fault`. */
+/** The same as {@link refusalOfStanding} with the job and its parent as they are now, right before its retry. Rejects with `Fault`. */
 export async function refusalOfChild(
   system: Pick<ActorSystem, "read" | "journal">,
   id: string,
-  { onBehalfOf = {}, fromStart, fromStep }: RetryOptions,
+  terms: RetryOptions,
 ): Promise<Unmet | undefined> {
-  const job = isChildId(id) && isJobId(id) && ownJob(await system.read(id), onBehalfOf);
+  const job = isChildId(id) && isJobId(id) && ownJob(await system.read(id), terms.onBehalfOf ?? {});
   if (!job) return undefined;
-  const standing = await new Standings(system).of(actorId(id), job);
-  return refusalOfStanding(job, standing, { repeats: Boolean(fromStart || fromStep) });
+  return refusalOfStanding(job, await new Standings(system).of(actorId(id), job), terms);
 }
 
 /** Why the retry of a job with this standing is refused (services.ST1); undefined: it isn't. */
 export function refusalOfStanding(
   { state }: JobState,
-  { standing, parent }: ChildStanding,
-  { isBlind, repeats }: RetryReach,
+  { standing, parent, wait }: ChildStanding,
+  { fromStart, fromStep, isBlind, isOneOfMany }: RetryReach,
 ): Unmet | undefined {
+  const repeats = Boolean(fromStart || fromStep);
   const refusal = (text: (whom: string) => string) => {
     const why = text(parent ? `its parent ${parent.id}` : "its parent");
     return { kind: "refused", state, why, general: text("its parent") } as const;
@@ -198,7 +215,7 @@ export function refusalOfStanding(
       `${whom} is about to get its error, and may handle it: try again when that has ended`;
     return { ...refusal(text), isTemporary: true };
   }
-  if (standing === "handled" && !repeats) {
+  if (standing === "handled" && (!repeats || isOneOfMany)) {
     const way = parent && hasEndedBadly(parent.job)
       ? "To go on, retry the parent"
       : "If that work is still needed, submit a new job";
@@ -206,15 +223,32 @@ export function refusalOfStanding(
       `${whom} has gone on without it, so a retry could repeat work that has been replaced. ${way}`;
     return { ...refusal(text), needless: "handled" };
   }
-  if (!isBlind || standing !== "counted" && standing !== "orphan") return undefined;
-  const why = `${UNSURE[standing]}. If it hasn't, retry this job by its id`;
-  const repair = ", or repair a fan-out from its parent with --only-failed, which repeats " +
-    "what has completed after the fan-out, with new idempotency keys";
-  return { kind: "refused", state, why, general: standing === "counted" ? why + repair : why };
+  if (repeats) return undefined;
+  if (standing === "outdated") {
+    return refusal((whom) =>
+      `it belongs to an earlier run of ${whom}, so a retry could repeat work that a later run has ` +
+      `done. Only if that work is still needed and has had no effect, ${FROM_START}`
+    );
+  }
+  if (standing === "counted") {
+    const from = `--from-step ${JSON.stringify(withoutKey(wait!.name))}` +
+      (wait!.kind === "each" ? " --only-failed" : "");
+    return refusal((whom) =>
+      `${whom} has stored its failure, and other work may make up for it, which a retry could ` +
+      `repeat. Retry the parent with ${from}: what has failed keeps its key, and the ` +
+      "completed work after it runs again with new idempotency keys, so first take that back. " +
+      `Or, only if this work is still needed and has had no effect, ${FROM_START}`
+    );
+  }
+  if (!isBlind || standing !== "ignored" && standing !== "orphan") return undefined;
+  return {
+    kind: "refused",
+    state,
+    why: `${UNSURE[standing]}. If it hasn't, retry this job by its id`,
+  };
 }
 
-/** What a retry that isn't refused has to say. */
+/** What a retry that isn't refused has to say. Nothing is left to show what became of an orphan's failure. */
 export function warningsOfStanding({ standing }: ChildStanding): string[] {
-  if (standing !== "counted" && standing !== "orphan") return [];
-  return [`${UNSURE[standing]}. Then this retry repeats that work`];
+  return standing === "orphan" ? [`${UNSURE.orphan}. Then this retry repeats that work`] : [];
 }

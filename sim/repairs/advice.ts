@@ -17,13 +17,25 @@ export type Advice =
   | { readonly kind: "parent" }
   | { readonly kind: "child" }
   | { readonly kind: "dismiss" }
+  /** A rerun of that job, or else of this one. Which one depends on whether `reaction` has undone something. */
+  | {
+    readonly kind: "compensation";
+    readonly id: string | undefined;
+    readonly reaction: string;
+    readonly failed: string;
+  }
   /** The same request with `resumeFlow`. */
   | { readonly kind: "resume" }
   /** A retry of the same job with these options. `isTold`: the text says that keys will be new. */
   | { readonly kind: "options"; readonly body: RetryBody; readonly isTold: boolean };
 
+const COMPENSATION =
+  /If "([^"]+)" undid nothing, retry (?:the job (\S+)|it) with --from-step "([^"]+)"/;
+
 /** Undefined: it names nothing to do now. */
 export function adviceOf(text: string): Advice | undefined {
+  const [, reaction, id, failed] = COMPENSATION.exec(text) ?? [];
+  if (reaction !== undefined) return { kind: "compensation", id, reaction, failed: failed! };
   const isTold = /new idempotency key/.test(text);
   const withOptions = (body: RetryBody): Advice => ({ kind: "options", body, isTold });
   const ways: [RegExp, (match: string) => Advice][] = [

@@ -6,7 +6,15 @@
 import { defineJob, type HandlerContext, type JobDefinition } from "../../handler/define.ts";
 import { delay } from "../../runtime/async.ts";
 import type { Clock } from "../../runtime/clock.ts";
-import type { Action, Charge, FanOut, Part, Work } from "./plan.ts";
+import {
+  type Action,
+  CANCEL,
+  type Charge,
+  type FanOut,
+  type Guarded,
+  type Part,
+  type Work,
+} from "./plan.ts";
 import type { Provider, Receipt } from "./provider.ts";
 
 /** Only the nodes have these. The first takes back its payload, the second the result of the first job of its flow. */
@@ -92,6 +100,8 @@ class Attempt {
           if (part.ms > 0) await this.ctx.sleep(part.ms);
           return await this.#act(part.second, " again");
         }
+      case "guarded":
+        return await this.#guarded(part);
       case "fan-out":
         return await this.#fanOut(part);
       default:
@@ -110,6 +120,21 @@ class Attempt {
     const { charge } = action;
     const run = () => this.#charge(charge, ctx.currentStep().idempotencyKey);
     return ctx.step(`${charge.effect}${suffix}`, run, { undo });
+  }
+
+  async #guarded({ booking, action, reaction }: Guarded): Promise<Receipt[]> {
+    const booked = await this.#act(booking);
+    try {
+      return [...booked, ...await this.#act(action)];
+    } catch (error) {
+      if (!["Declined", "TimedOut"].includes(nameOf(error))) throw error;
+      // A wait stores the error, so that a crash in the next step doesn't run the action again.
+      await this.ctx.sleep(1, { name: `before ${reaction}` });
+      await this.ctx.step(reaction, () => {
+        if (reaction.endsWith(CANCEL)) this.provider.refund(booked[0]!);
+      });
+      throw error;
+    }
   }
 
   async #fanOut({ name, items, maxFailures, next }: FanOut): Promise<Receipt[]> {

@@ -12,7 +12,7 @@ import type { Random } from "../world/random.ts";
 import { type Advice, adviceOf, type RetryBody } from "./advice.ts";
 import type { Completions } from "./completions.ts";
 import { isHeld, type Jobs, type SeenJob } from "./jobs.ts";
-import type { RepairPlan, Way, Work } from "./plan.ts";
+import { BOOK, CANCEL, type RepairPlan, type Way, type Work } from "./plan.ts";
 import type { Provider, Reports } from "./provider.ts";
 
 const REQUEST_MS = 2_000;
@@ -56,6 +56,9 @@ export class Operator {
   async repair(): Promise<void> {
     const { plan, random, jobs } = this.options;
     if (plan.settles) await Promise.all(jobs.all.map((job) => this.#settle(job)));
+    // Advice for a child would never be followed if the retry of its parent always came first.
+    const advised = [...this.#warned.keys()].filter((id) => needsPerson(jobs.get(id)!.state));
+    if (advised.length > 0) return void await Promise.all(advised.map((id) => this.#retry(id)));
     const way = this.#looksCloser ? "each job" : random.pick(plan.ways);
     this.#looksCloser = false;
     for (const { id, state } of jobs.all) {
@@ -210,6 +213,14 @@ export class Operator {
     const { name, state } = jobs.get(id)!;
     if (advice.kind === "dismiss") return void await this.#send("/jobs/dismiss", { ids: [id] });
     if (advice.kind === "job") return await this.#retry(advice.id, followed);
+    if (advice.kind === "compensation") {
+      const isTold = advice.reaction.endsWith(CANCEL);
+      const body: RetryBody = isTold
+        ? { fromStep: advice.reaction.replace(CANCEL, BOOK) }
+        : { fromStep: advice.failed, onlyFailed: true };
+      const rerun = { kind: "options", body, isTold } as const;
+      return await this.#follow(advice.id ?? id, rerun, followed);
+    }
     if (advice.kind === "parent") return await this.#retry(state.spec.submittedBy!, followed);
     if (advice.kind === "child") {
       const children = jobs.all.filter((one) =>

@@ -61,7 +61,21 @@ export type Part =
     readonly ms: number;
     readonly second: Action;
   }
+  | Guarded
   | FanOut;
+
+/** If `action` fails, a plain step cancels the booking or only notifies, and the workflow throws the error on. */
+export interface Guarded {
+  readonly kind: "guarded";
+  readonly booking: Action;
+  readonly action: Action;
+  /** The name of that step. */
+  readonly reaction: string;
+}
+
+/** The endings of the names of a booking, and of the step that cancels it. */
+export const BOOK = ".0";
+export const CANCEL = ".2.cancel";
 
 export interface FanOut {
   readonly kind: "fan-out";
@@ -130,6 +144,8 @@ export function effectsOf(what: Work | Flow | Part): string[] {
       return what.actions.flatMap(effectsOf);
     case "fallback":
       return effectsOf(what.first);
+    case "guarded":
+      return [what.booking, what.action].flatMap(effectsOf);
     case "fan-out":
       return [...what.items, ...what.next ? [what.next] : []].flatMap(effectsOf);
     default:
@@ -192,7 +208,11 @@ class Draw {
   #part(name: string, place: Place): Part {
     const { random } = this;
     const kinds = ["sleep", "parallel", "optional", "fallback", "fallback", "fan-out"] as const;
-    const kind = random.chance(0.55) ? "action" : random.pick(kinds);
+    const kind = random.chance(0.5)
+      ? "action"
+      : random.chance(0.25)
+      ? "guarded"
+      : random.pick(kinds);
     if (kind === "sleep") return { kind, ms: random.int(50, 1_500) };
     if (kind === "parallel") {
       return { kind, actions: times(2, (at) => this.#action(`${name}.${at}`, place)) };
@@ -210,6 +230,19 @@ class Draw {
       // Without a wait between two steps that both throw, the next attempt runs both again (docs/steps.md).
       const areSteps = first.kind === "step" && second.kind === "step";
       return { kind, first, ms: random.pick([areSteps ? 1 : 0, 3_000]), second };
+    }
+    if (kind === "guarded") {
+      const charge = { ...this.#charge(name + BOOK, place), noRefundMs: 0 };
+      return {
+        kind,
+        booking: { kind: "step", charge, hasUndo: false },
+        action: this.#charging(`${name}.1`, {
+          ...this.#charge(`${name}.1`, place),
+          trouble: random.pick(TROUBLES),
+          mendedMs: MENDED_MS,
+        }),
+        reaction: name + random.pick([CANCEL, ".2.notify"]),
+      };
     }
     if (kind !== "fan-out") return this.#action(name, place);
     return {

@@ -10,6 +10,8 @@ const DRAWN = [
   /refuses: .* has gone on without it/,
   /operator: retries .*"fromStep"/,
   /operator: retries .*"resumeFlow"/,
+  /refuses: .*notify", which may be a compensation/,
+  /refuses: .*cancel", which may be a compensation/,
   /is held/,
   /operator: completes .*: 200/,
   /operator: completes .*: 409/,

@@ -224,7 +224,10 @@ async function assertGoesOn(opened: Opened): Promise<void> {
   assert.deepEqual([worked.length, new Set(worked).size], [ITEMS - 8, ITEMS - 8]);
 
   const [failed] = await client.list("name=item&state=failed");
-  await ask(client, `POST /job/${encodeURIComponent(failed!.id)}/retry`, { payload: 3 });
+  await ask(client, `POST /job/${encodeURIComponent(failed!.id)}/retry`, {
+    payload: 3,
+    fromStart: true,
+  });
   assert.equal((await client.reach(failed!.id, "completed")).result, 9);
 
   assert.equal((await client.send("/schedule/report", { method: "DELETE" })).status, 409);

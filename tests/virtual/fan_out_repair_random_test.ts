@@ -102,7 +102,8 @@ class Trial {
     const [retried, deleted] = [this.#some(failed, 0.3), this.#some(failed, 0.3)];
     for (const [command, items] of [["retry", retried], ["purge", deleted]] as const) {
       if (items.length === 0) continue;
-      await client.matching({ ids: items.map((item) => this.#ids.get(item)!) }).apply(command);
+      const ids = items.map((item) => this.#ids.get(item)!);
+      await client.matching({ ids, ...command === "retry" && { fromStart: true } }).apply(command);
       await this.#node.pass("1m");
     }
     const adopted = retried.filter((item) => ![...this.#broken, ...deleted].includes(item));

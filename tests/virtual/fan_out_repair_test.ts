@@ -78,9 +78,10 @@ Deno.test("the retries of the parent and of the children name the repair, which 
   const ofParent = /fan-out "embed" stay failed.*--from-step "embed" --only-failed/;
   assert.match((await orrery("retry u")).err, ofParent);
   const all = await orrery("retry-all --name embed --state failed");
-  assert.match(all.out, /0 done[^]*may have made up for it[^]*--only-failed/);
+  assert.match(all.out, /0 done[^]*may make up for it[^]*--only-failed/);
   const [id] = (await orrery("list --name embed --state failed")).out.match(/u\/~call-\S+/)!;
-  const children = await orrery(`retry ${id}`);
+  assert.match((await orrery(`retry ${id}`)).err, /may make up for it.*--only-failed/);
+  const children = await orrery(`retry ${id} --from-start`);
   assert.match(children.err, /parent job keeps the failure.*--from-step "embed" --only-failed/);
   assert.match((await orrery("retry-all --name main")).err, ofParent);
   assert.equal(await stateOf("u"), "failed");

@@ -183,8 +183,8 @@ Deno.test("a sibling whose error was thrown again after a step is left to the ne
     },
   });
   card.isMended = true;
-  for (const charges of [2, 3]) {
-    await retry("main");
+  for (const [charges, body] of [[2, {}], [3, { fromStep: "charge", onlyFailed: true }]] as const) {
+    await retry("main", body);
     await pass("5s");
     assert.equal(card.charges, charges);
   }
@@ -271,7 +271,7 @@ Deno.test("a child that has missed its deadline, or lost a race, is handled too"
   assert.deepEqual({ done, handled }, { done: 0, handled: 2 });
 });
 
-Deno.test("a failed item stays in the inbox, and is retried only by its id", async () => {
+Deno.test("a failed item stays in the inbox, and is not retried after its parent has gone on", async () => {
   const { card, retry, retryAll, pass, inbox, alerts, child } = await billing({
     async main(ctx) {
       const { failed } = await ctx.callEach("charge", [1]);
@@ -283,13 +283,60 @@ Deno.test("a failed item stays in the inbox, and is retried only by its id", asy
   for (const dryRun of [true, false]) {
     const { refused, refusals } = await retryAll({ dryRun });
     assert.equal(refused, 1);
-    assert.match(refusals![0]!.reason, /may have made up for it.*by its id/);
+    assert.match(refusals![0]!.reason, /may make up for it.*--from-step "charge" --only-failed/);
   }
+  const { id } = await child();
+  await assert.rejects(retry(id), /409.*may make up for it/);
+  assert.equal((await retryAll({ ids: [id] })).refused, 1);
   await pass("1s");
   assert.equal(card.charges, 0);
-  const { warnings } = await retry((await child()).id);
-  assert.match(warnings!.join(), /may have made up for/);
+  await retry(id, { fromStart: true });
+  await pass("1s");
+  assert.equal(card.charges, 1);
 });
+
+const CHARGES = {
+  "an item": (ctx: HandlerContext) => ctx.callEach("charge", [1]),
+  "a detached child": (ctx: HandlerContext) =>
+    ctx.call("charge", 1, { detached: true }).catch(() => {}),
+};
+
+for (const [what, charge] of Object.entries(CHARGES)) {
+  const thens: Record<string, (ctx: HandlerContext) => unknown> = {
+    "has run a step": (ctx) => ctx.step("invoice", () => {}),
+    "has submitted a job": (ctx) => ctx.submit("charge", 2, { delay: "1d" }),
+    "still waits": (ctx) => ctx.waitFor("card"),
+  };
+  for (const [then, run] of Object.entries(thens)) {
+    Deno.test(`${what} is not retried if its parent has got its failure and ${then}`, async () => {
+      const { retry, ask } = await billing({ main: (ctx) => charge(ctx).then(() => run(ctx)) });
+      const { jobs } = await ask<{ jobs: Job[] }>("GET /jobs?state=failed");
+      await assert.rejects(retry(jobs[0]!.id), /409.*may make up for it/);
+    });
+  }
+
+  Deno.test(`${what} is retried without a warning of repetition if nothing can have replaced it`, async () => {
+    const { card, retry, pass, child } = await billing({
+      main: (ctx) => charge(ctx).then(() => "done"),
+    });
+    card.isMended = true;
+    assert.doesNotMatch(String((await retry((await child()).id)).warnings), /made up/);
+    await pass("1s");
+    assert.equal(card.charges, 1);
+  });
+
+  Deno.test(`${what} is not retried after its parent has run again from the start`, async () => {
+    const { card, retry, pass, child } = await billing({
+      main: (ctx) => charge(ctx).then(() => "done"),
+    });
+    const { id } = await child();
+    card.isMended = true;
+    await retry("main", { fromStart: true });
+    await pass("1s");
+    await assert.rejects(retry(id), /409.*belongs to an earlier run/);
+    assert.equal(card.charges, 1);
+  });
+}
 
 Deno.test("a bulk retry takes an item only if its parent has failed for the fan-out", async () => {
   for (const goesOn of [false, true]) {

@@ -140,7 +140,7 @@ Deno.test("a failure counts although its child is retried by hand, and the repai
   const node = fanOutNode("wBc", { concurrency: 2 });
   await node.start();
   node.terms.isDown = false;
-  const { err } = await node.orrery(`retry ${(await node.child(1)).id}`);
+  const { err } = await node.orrery(`retry ${(await node.child(1)).id} --from-start`);
   assert.match(err, /keeps the failure.*whose skipped items don't run.*run those items/);
   await (await node.child(0)).signal("go");
   await node.pass("1s");

@@ -39,7 +39,7 @@ function shop(main: (ctx: HandlerContext) => Promise<unknown>) {
 }
 
 Deno.test("a child's retry doesn't take a sibling past its compensation", async () => {
-  const { start, retry } = shop(async (ctx) => {
+  const { start, retry, client, pass, done } = shop(async (ctx) => {
     const calls = [ctx.call("mail"), ctx.call("relay", "order")];
     await Promise.allSettled(calls);
     await Promise.all(calls);
@@ -47,8 +47,12 @@ Deno.test("a child's retry doesn't take a sibling past its compensation", async 
   await start(null, { id: "main" });
   const { said, ran } = await retry("mail");
   assert.equal(ran, "");
-  assert.match(said, /"refund", which may be a compensation.*retry the job main,/);
-  assert.deepEqual((await retry("main")).ran.split(",").sort(), ["mail", "ship"]);
+  assert.match(said, /"refund", which may be a compensation.*retry the job main\/~call-\S+ with/);
+  assert.equal((await retry("main")).ran, "");
+  const { id } = (await client.jobs({ name: "order" })).jobs[0]!;
+  await client.job(id).retry({ fromStep: "ship", onlyFailed: true });
+  await pass("1s");
+  assert.deepEqual([done.join(), (await retry("main")).ran], ["ship", "mail"]);
 });
 
 Deno.test("a key that may not run the parent retries only the child", async () => {

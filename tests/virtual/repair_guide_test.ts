@@ -11,6 +11,8 @@ import { ManualExamples } from "../support/manual_examples.ts";
 interface How {
   readonly hasUndos?: true;
   readonly toleratesItems?: true;
+  /** It sends a notice if its charge fails. */
+  readonly notifies?: true;
 }
 
 /** Each step and child asks a provider for the effect of its name. */
@@ -75,12 +77,15 @@ class Shop {
     await this.node.pass("1s");
   }
 
-  async #order(ctx: HandlerContext, { hasUndos, toleratesItems }: How): Promise<void> {
+  async #order(ctx: HandlerContext, { hasUndos, toleratesItems, notifies }: How): Promise<void> {
     const undo = hasUndos && "undo";
     await ctx.call("effect", "coupon", { name: "coupon", ...ONCE }).catch(() => {});
     await ctx.step("reserve", () => this.#askInStep(ctx, "reserve"), { undo });
     await ctx.step(this.taxStep, () => this.#askInStep(ctx, "tax"), { undo });
-    await ctx.call("effect", "charge", { name: "charge", ...ONCE });
+    await ctx.call("effect", "charge", { name: "charge", ...ONCE }).catch(async (error) => {
+      if (notifies) await ctx.step("notify", () => this.#askInStep(ctx, "notify"));
+      throw error;
+    });
     const batch = await ctx.callEach("effect", ["pack 1", "pack 2"], { name: "pack", ...ONCE });
     if (batch.failed > 0 && !toleratesItems) throw new Error("an item is missing");
     await ctx.step("ship", () => this.#askInStep(ctx, "ship"));
@@ -129,6 +134,10 @@ const CASES: Readonly<Record<string, readonly Prepare[]>> = {
     failing("tax", { hasUndos: true }),
     failing("charge", { hasUndos: true }),
   ],
+  "retry past a catch block": [async (shop) => {
+    await shop.order("charge", { notifies: true });
+    return { names: { STEP: "charge" } };
+  }],
   "bulk retry": [...FAILURES, inFlow],
   "retry of a failure group": [async (shop) => {
     await shop.order("charge");

@@ -43,7 +43,7 @@ Deno.test("after a finally block that waits, a step is only retried by hand", as
     unlock: effect("unlock"),
   });
   await assert.rejects(job.result(), /x is down \(not retried/);
-  await job.retry();
+  await job.retry({ fromStep: "x", onlyFailed: true });
   assert.equal(await job.result(), "x");
   assert.deepEqual(done, ["x failed", "unlock", "x"]);
 });
@@ -78,9 +78,10 @@ Deno.test("a job whose catch block has called a child is not retried behind that
   await assert.rejects(job.result(), /pay is down \(not retried: see the job's log\)/);
   assert.deepEqual(done, ["book", "pay failed", "unbook"]);
   assert.match(await log(), /"pay" failed, and the handler then ran "unbook".*option retry/);
-  await job.retry();
+  await assert.rejects(job.retry(), /"unbook", which may be a compensation/);
+  await job.retry({ fromStep: "book" });
   await job.result();
-  assert.equal(done.at(-1), "pay");
+  assert.deepEqual(done.slice(3), ["book", "pay"]);
 });
 
 class Declined extends Error {

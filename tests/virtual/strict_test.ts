@@ -114,7 +114,7 @@ Deno.test("a handler that has reacted to an error and throws it on is only retri
   });
   await assert.rejects(job.result(), /not retried/);
   assert.match(await log(), /Give the step the option retry/);
-  await job.retry();
+  await job.retry({ fromStep: "pay", onlyFailed: true });
   await job.result();
   assert.deepEqual(done, ["pay failed", "tell", "pay", "ship"]);
 });

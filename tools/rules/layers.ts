@@ -152,6 +152,7 @@ export const LAYERS: readonly Layer[] = [
       DEFINITIONS,
       "actors/**",
       "dispatch/**",
+      "handler/steps/items.ts",
       "services/**",
       "runtime/ring/hash.ts",
     ],

@@ -3257,7 +3257,7 @@ export interface components {
             readonly rerunId?: string;
             /** @description With `fromStep` of a step with a key: the steps of other keys stay, even if they began later. */
             readonly onlyItems?: boolean;
-            /** @description With `fromStep` of a fan-out: only its failed, cancelled and skipped items run, and the others keep their results. */
+            /** @description With `fromStep` of a fan-out: only its failed, cancelled and skipped items run, and the others keep their results. With a step or call whose stored error has failed the job: it runs again, and the work after that error stays. */
             readonly onlyFailed?: boolean;
             /** @description With `fromStep`: only jobs that began that step before this time, which must have passed. */
             readonly stepBefore?: components["schemas"]["Instant"];
@@ -3435,7 +3435,7 @@ export interface components {
             readonly rerunId?: string;
             /** @description With `fromStep` of a step with a key: the steps of other keys stay, even if they began later. */
             readonly onlyItems?: boolean;
-            /** @description With `fromStep` of a fan-out: only its failed, cancelled and skipped items run, and the others keep their results. */
+            /** @description With `fromStep` of a fan-out: only its failed, cancelled and skipped items run, and the others keep their results. With a step or call whose stored error has failed the job: it runs again, and the work after that error stays. */
             readonly onlyFailed?: boolean;
         };
         readonly JobLog: {

@@ -276,7 +276,11 @@ class BulkCall {
         if (waits) followed.add(flowOfId(id));
         warnings.set(
           id,
-          await this.#retryWarnings.of(id, job!, { followsParent, plan: plans.get(id)! }),
+          await this.#retryWarnings.of(id, job!, {
+            followsParent,
+            plan: plans.get(id)!,
+            standings,
+          }),
         );
       }
       if (this.#dryRun) continue;
@@ -399,7 +403,11 @@ class BulkCall {
     const { command, ids } = this.request;
     const isBlind = ids === undefined && isPlainRetry(this.request);
     const left = command === "retry" &&
-      refusalOfStanding(job, await standings.of(id, job), { isBlind });
+      refusalOfStanding(job, await standings.of(id, job), {
+        ...this.request,
+        isBlind,
+        isOneOfMany: true,
+      });
     if (left) return left;
     const nowMs = this.deps.clock.wallMs();
     const isRetried = outlook?.resumption?.retry === "done";

@@ -30,6 +30,8 @@ export interface FanOutRepair {
   readonly base: ActorId;
   /** Not all children of its failed items have been retried. */
   readonly hasFailedChildren: boolean;
+  /** As in `PlannedRepair`. */
+  readonly workflowItems: readonly ActorId[];
 }
 
 /** Tells whether the job has failed, or is held instead. */
@@ -63,7 +65,8 @@ export async function readFanOutRepair(
     if (effects.has("recreated-item")) return;
     const hasFailedChildren = (["retried-item", "refused-item", "unread-item"] as const)
       .some((effect) => effects.has(effect));
-    return { wish, base: failed.get(last.id)!.wait.child!, hasFailedChildren };
+    const { workflowItems } = rerun;
+    return { wish, base: failed.get(last.id)!.wait.child!, hasFailedChildren, workflowItems };
   } catch (error) {
     // A history that can't be read is for the job's next attempt to report.
     if (!(error instanceof Obstacle)) throw error;

@@ -6,20 +6,19 @@
  * that of its topmost such ancestor. Only the repair of a fan-out isn't passed down, so those jobs are asked first.
  * Any other repair changes the job itself, and its ancestors follow one by one.
  *
- * Invariant: services.GO2. No ancestor goes on that has begun other work since it got the error, which may be a
- * compensation, or that the caller may not run. Nor does such a job below an ancestor. A caller who may not run an
- * ancestor gets the same refusals as one who may.
+ * Invariant: services.GO2. No job goes on past work of its own that may be a compensation, unless a rerun names that
+ * job. Nor does an ancestor that the caller may not run. A caller who may not run an ancestor gets the same refusals as
+ * one who may.
  * Not here: doing it (going_on.ts).
  * @module
  */
-import { withoutKey } from "../../../actors/job/attempt/keys.ts";
-import { isMarker, waitId } from "../../../actors/job/attempt/waits.ts";
 import { retry } from "../../../actors/job/commands/retry.ts";
 import type { FailedJob } from "../../../actors/job/messages.ts";
 import { isOwn, ownJob } from "../../../actors/job/ownership.ts";
 import type { JobState } from "../../../actors/job/state.ts";
 import { fanOutOfItem } from "../../../actors/job/submitting/child_ids.ts";
 import { causesOf } from "../../../actors/job/waits/failed_calls.ts";
+import { childrenOf } from "../../../actors/job/waits/outbox.ts";
 import type { OpenWait } from "../../../actors/job/waits/state.ts";
 import { whyNoRetry } from "../../../actors/job/waits/undo.ts";
 import type { ActorId } from "../../../runtime/ids.ts";
@@ -28,13 +27,11 @@ import { isPlainRetry, Outlooks } from "../in_flow/outlook.ts";
 import { refusalOfMovedKey } from "../moved_key.ts";
 import { readEach } from "../read_each.ts";
 import type { RetryOptions, Unmet } from "../requests.ts";
-import { entriesOf, follows } from "../rerun/entries.ts";
-import { Journal } from "../rerun/journal.ts";
-import { Obstacle } from "../rerun/obstacle.ts";
 import { readRerun } from "../rerun/rerun.ts";
 import { Standings } from "../standing.ts";
 import { refusalOfUndoneChild } from "../undone_child.ts";
 import { uniqueKeyForecast } from "../unique_retry.ts";
+import { type Compensation, readCompensation, refusalOfCompensation } from "./compensations.ts";
 import { type FanOutRepair, hasFailed, readFanOutRepair, type Subject } from "./fan_out.ts";
 
 type System = Pick<ActorSystem, "read" | "readAll" | "journal">;
@@ -74,15 +71,9 @@ interface Line {
   readonly ancestors: readonly Subject[];
   /** The last ancestor that could go on, if the caller might run them all. */
   readonly top: Subject | undefined;
-  readonly compensation?: Unmet | undefined;
+  readonly compensation?: Compensation | undefined;
   readonly isForbidden: boolean;
   readonly isUnderWay?: boolean | undefined;
-}
-
-/** A job has begun the step or child `later` after the error that it has failed for. */
-interface Reaction {
-  readonly id: ActorId;
-  readonly later: string;
 }
 
 /** They name nothing, so a key that may not read gets them too. */
@@ -92,14 +83,16 @@ export const PLAN_WARNINGS = {
     "their other failed children and items run too",
   forbidden:
     "an ancestor that has failed for this job stays failed, because the key may not run it",
-  compensation: compensationText("an ancestor", "other work", "that ancestor"),
+  compensation: "an ancestor has failed for this job and then begun other work, which may be a " +
+    "compensation, so it doesn't go on by itself. Retry that ancestor, which names the ways past it",
 } as const;
 
 /** For the jobs of one request, or one page of it: relatives share what is read. Its methods reject with `Fault`. */
 export class Planner {
   readonly #repairs = new Map<ActorId, Promise<FanOutRepair | undefined>>();
   readonly #below = new Map<ActorId, Promise<FanOuts>>();
-  readonly #reactions = new Map<ActorId, Promise<Reaction | undefined>>();
+  readonly #compensations = new Map<ActorId, Promise<Compensation | undefined>>();
+  readonly #compensationsFrom = new Map<ActorId, Promise<Compensation | undefined>>();
   readonly #refusals = new Map<ActorId, Promise<Unmet | undefined>>();
 
   constructor(
@@ -113,17 +106,33 @@ export class Planner {
     if (isPlainRetry(this.terms)) return await this.#ofRetry(subject);
     const plan = await this.ofChange(subject);
     if ("kind" in plan) return plan;
-    return await this.#keyRefusalOf(subject) ??
-      { ...plan, unrepaired: (await this.belowRerun(subject)).unrepaired };
+    const refusal = await this.#keyRefusalOf(subject);
+    if (refusal !== undefined) return refusal;
+    const kept = await this.#keptByRerun(subject);
+    const compensation = this.terms.fromStep
+      ? await this.#compensationAmong(kept.children)
+      : !this.terms.fromStart && await this.#compensationFrom(subject);
+    if (compensation) return refusalOfCompensation(subject, compensation);
+    return { ...plan, unrepaired: (await this.#fanOutsOfCalls(kept.calls)).unrepaired };
   }
 
-  /** A rerun retries the failed calls that it keeps, so these are their fan-outs. None, if it would be refused. */
-  async belowRerun({ id, job }: Subject): Promise<FanOuts> {
+  /** A rerun retries the failed calls that it keeps, so these are their fan-outs. */
+  async belowRerun(subject: Subject): Promise<FanOuts> {
+    if (causesOf(subject.job).length === 0) return NO_FAN_OUTS;
+    return await this.#fanOutsOfCalls((await this.#keptByRerun(subject)).calls);
+  }
+
+  /** The failed calls that a rerun keeps, and all the children that it retries. None, if it would be refused. */
+  async #keptByRerun({ id, job }: Subject) {
     const { fromStep: wish, nowMs } = this.terms;
-    if (wish === undefined || causesOf(job).length === 0) return NO_FAN_OUTS;
-    const rerun = await readRerun(this.system, { id, job }, { wish, nowMs });
-    if ("kind" in rerun) return NO_FAN_OUTS;
-    return await this.#fanOutsOfCalls(causesOf({ ...job, waits: rerun.plan.waits }));
+    const hasChildren = wish?.onlyFailed || retriedChildrenOf(job).length > 0;
+    const rerun = wish && hasChildren && await readRerun(this.system, { id, job }, { wish, nowMs });
+    if (!rerun || "kind" in rerun) return { calls: [], children: [] };
+    const kept = { ...job, waits: rerun.plan.waits };
+    return {
+      calls: causesOf(kept),
+      children: [...retriedChildrenOf(kept), ...rerun.workflowItems],
+    };
   }
 
   #keyRefusalOf(subject: Subject): Promise<Unmet | undefined> {
@@ -134,10 +143,12 @@ export class Planner {
   async #ofRetry(subject: Subject): Promise<Plan | Unmet> {
     const { ancestors, top, compensation, ...line } = await this.#lineOf(subject);
     const path = [subject, ...ancestors];
-    const refusal = await this.#refusalOf(subject, top) ?? compensation ??
-      await this.#compensationBeside(path) ??
-      await this.#keyRefusalOf(path.at(-1)!);
+    const refusal = await this.#refusalOf(subject, top);
     if (refusal !== undefined) return refusal;
+    const passed = compensation ?? await this.#compensationFrom(path.at(-1)!);
+    if (passed !== undefined) return refusalOfCompensation(subject, passed);
+    const moved = await this.#keyRefusalOf(path.at(-1)!);
+    if (moved !== undefined) return moved;
     // Otherwise only its parent would hear that it has run undos, and fail again.
     const { reply } = retry(subject.job, { id: subject.id, nowMs: this.terms.nowMs });
     if (ancestors.length > 0 && reply?.kind === "refused" && reply.isUndone) return reply;
@@ -194,56 +205,38 @@ export class Planner {
       if (standing !== "cause" || !hasFailed(parent!.job)) return line({ isUnderWay });
       const base = fanOutOfItem(child.id);
       if (base !== undefined && (await this.#repairOf(parent!))?.base !== base) return line();
-      const later = base === undefined && await this.#workAfter(parent!, child.id);
-      if (later) return line({ compensation: compensationOf(subject, parent!.id, later) });
+      const compensation = await this.#compensationOf(parent!);
+      if (compensation) return line({ compensation });
       all.push(parent!);
     }
   }
 
-  /** The retry of the ancestors in `path` would also run the children that have failed beside it. */
-  async #compensationBeside(path: readonly Subject[]): Promise<Unmet | undefined> {
-    const [subject, ...ancestors] = path;
-    for (const [at, parent] of ancestors.entries()) {
-      for (const { child } of causesOf(parent.job)) {
-        const reaction = child !== path[at]!.id && await this.#reactionFrom(child!);
-        if (reaction) return besideCompensationOf(subject!, ancestors.at(-1)!.id, reaction);
-      }
+  #compensationOf(subject: Subject): Promise<Compensation | undefined> {
+    const read = () => readCompensation(this.system, subject);
+    return this.#compensations.getOrInsertComputed(subject.id, read);
+  }
+
+  /** That of this job, or of a child that its retry would run, at any depth. None, if its undos rule out a retry. */
+  #compensationFrom(subject: Subject): Promise<Compensation | undefined> {
+    return this.#compensationsFrom.getOrInsertComputed(subject.id, async () => {
+      const { job } = subject;
+      const isOver = hasFailed(job) || job.state === "cancelled";
+      const isUndone = job.finishedAtMs !== null && job.waits?.undos !== undefined;
+      if (!isOver || isUndone && whyNoRetry(job.waits) !== null) return undefined;
+      const own = await this.#compensationOf(subject);
+      // After undos it gets new children.
+      if (own !== undefined || isUndone) return own;
+      const items = (await this.#repairOf(subject))?.workflowItems ?? [];
+      return await this.#compensationAmong([...retriedChildrenOf(job), ...items]);
+    });
+  }
+
+  async #compensationAmong(ids: readonly ActorId[]): Promise<Compensation | undefined> {
+    for await (const stored of readEach(this.system, ids)) {
+      const job = ownJob(stored, this.terms.onBehalfOf ?? {});
+      const found = job?.waits && await this.#compensationFrom({ id: stored.id, job });
+      if (found) return found;
     }
-  }
-
-  /** That of this job, if it has failed, or of a call that it has failed for, at any depth. */
-  #reactionFrom(id: ActorId): Promise<Reaction | undefined> {
-    return this.#reactions.getOrInsertComputed(id, async () => {
-      const job = ownJob(await this.system.read(id), this.terms.onBehalfOf ?? {});
-      if (job?.state !== "failed") return undefined;
-      for (const { child } of causesOf(job)) {
-        const later = await this.#workAfter({ id, job }, child!);
-        const reaction = later ? { id, later } : await this.#reactionFrom(child!);
-        if (reaction) return reaction;
-      }
-    });
-  }
-
-  /** The name of a step or child that the parent has begun after it got this child's error, other than for another item. */
-  async #workAfter(parent: Subject, child: ActorId): Promise<string | undefined> {
-    const call = waitId(causesOf(parent.job).find((one) => one.child === child)!);
-    const lines = await new Journal(this.system, parent).outlines().catch((error) => {
-      if (error instanceof Obstacle) return [];
-      throw error;
-    });
-    // The error of an earlier try of the call was followed by its retry.
-    const last = lines.findLastIndex((line) => "wait" in line && waitId(line.wait) === call);
-    const entries = entriesOf(
-      parent.job,
-      lines.filter((line, at) => at === last || !("wait" in line && waitId(line.wait) === call)),
-    );
-    const own = entries.find(({ id }) => id === call);
-    const later = own && entries.find((one) => {
-      const isOtherItem = own.key !== undefined && (one.key ?? own.key) !== own.key;
-      return one.kind !== "sleep" && one.kind !== "signal" && !isMarker(one.name) &&
-        !isOtherItem && follows(one, own);
-    });
-    return later && withoutKey(later.name);
   }
 
   /** What would keep the topmost ancestor from its retry. */
@@ -305,6 +298,12 @@ export class Planner {
   }
 }
 
+/** Those that it has failed for, and those that have ended with it (waits.W12). */
+function retriedChildrenOf(job: JobState): ActorId[] {
+  const ended = job.finishedAtMs === null ? [] : childrenOf(job.waits).map(({ id }) => id);
+  return [...causesOf(job).map(({ child }) => child!), ...ended];
+}
+
 function deeper(stops: readonly Stop[], by: number): Stop[] {
   return stops.map((stop) => ({ ...stop, depth: stop.depth + by }));
 }
@@ -335,25 +334,4 @@ function planOf(
     isUnderWay,
     warnings: isForbidden ? [PLAN_WARNINGS.forbidden] : [],
   };
-}
-
-function compensationOf({ job: { state } }: Subject, id: ActorId, later: string) {
-  const why = compensationText(`its ancestor ${id}`, JSON.stringify(later), `the job ${id}`);
-  return { kind: "refused", state, why, general: PLAN_WARNINGS.compensation } as const;
-}
-
-function besideCompensationOf({ job: { state } }: Subject, top: ActorId, { id, later }: Reaction) {
-  const text = (who: string, work: string, whom: string) =>
-    `an ancestor has also failed for ${who}, which got a child's error and then began ${work}, ` +
-    "which may be a compensation. Only if you have reversed that, or it does no harm, retry " +
-    `${whom}, which finishes both jobs`;
-  const why = text(id, JSON.stringify(later), `the job ${top}`);
-  const general = text("another job", "other work", "that ancestor");
-  return { kind: "refused", state, why, general } as const;
-}
-
-function compensationText(who: string, later: string, whom: string): string {
-  return `${who} has failed for this job and then begun ${later}, which may be a compensation, ` +
-    "so it doesn't go on by itself. Only if you have reversed that, or it does no harm, retry " +
-    `${whom}, which finishes this job too`;
 }

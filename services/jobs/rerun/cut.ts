@@ -24,7 +24,7 @@ const NAMES_MAX = 10;
 
 /** What a rerun does to a history. Entries are in the order of their first lines. */
 export interface Cut {
-  /** Where it begins. */
+  /** Where it begins. None: it only runs the steps and calls again that have failed the job. */
   readonly targets: readonly Entry[];
   /** The ids of the steps and waits that stay. */
   readonly kept: ReadonlySet<string>;
@@ -35,8 +35,8 @@ export interface Cut {
 }
 
 interface Start extends Pick<RerunWish, "step" | "turn" | "onlyItems" | "onlyFailed"> {
-  /** With `onlyFailed`: the ids of the fan-outs that have ended with failed items. */
-  readonly failedFanOuts?: readonly string[];
+  /** With `onlyFailed`: the ids of the fan-outs that have ended with failed items, and of the steps and calls that have failed the job. */
+  readonly failed?: readonly string[];
 }
 
 /** Throws an {@link Obstacle}. */
@@ -112,13 +112,16 @@ function targetsOf(job: JobState, entries: readonly Entry[], start: Start): Entr
 
 function failedTargetsOf(job: JobState, entries: readonly Entry[], start: Start): Entry[] {
   const named = targetsOf(job, entries, start);
+  const failed = named.filter(({ id }) => start.failed?.includes(id));
   if (named.some(({ kind }) => kind !== "each")) {
+    // Any rerun that keeps such a step or call runs it again, so nothing is discarded.
+    if (failed.length > 0) return [];
     throw new Obstacle(
-      `"${start.step}" is not a fan-out, so it has no items: leave out onlyFailed`,
+      `"${start.step}" is not a fan-out, and the job has not failed with its stored error: ` +
+        "leave out onlyFailed, or retry the job without a step",
     );
   }
   const title = `the fan-out "${start.step}"`;
-  const failed = named.filter(({ id }) => start.failedFanOuts?.includes(id));
   const isOpen = named.some(({ delivered }) => delivered === undefined);
   if (isOpen && job.finishedAtMs === null) {
     throw new TemporaryObstacle(`${title} has not ended: repeat this when it has`);

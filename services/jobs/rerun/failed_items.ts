@@ -67,6 +67,8 @@ export interface FanOutWithFailures {
 export interface PlannedRepair {
   readonly wait: OpenWait;
   readonly items: ReadonlyMap<ItemEffect, number>;
+  /** The children that it retries, and that have had waits or stored errors. */
+  readonly workflowItems: readonly ActorId[];
   /** It retries a child that a user has cancelled. */
   readonly revives: boolean;
   /** It retries a child that keeps failed items of its own. */
@@ -173,7 +175,7 @@ async function survey(
   id: ActorId,
   result: FanOutResult,
 ): Promise<
-  Pick<PlannedRepair, "items" | "revives" | "isNested" | "mayBeNested"> & {
+  Pick<PlannedRepair, "items" | "workflowItems" | "revives" | "isNested" | "mayBeNested"> & {
     readonly sample: JobState | undefined;
   }
 > {
@@ -183,6 +185,7 @@ async function survey(
   const add = (effect: ItemEffect, count: number) => {
     if (count > 0) items.set(effect, (items.get(effect) ?? 0) + count);
   };
+  const workflowItems: ActorId[] = [];
   let sample: JobState | undefined;
   let [seen, chars, histories] = [0, 0, 0];
   let [revives, isNested] = [false, false];
@@ -204,6 +207,7 @@ async function survey(
       const effect = effectOn(child);
       add(effect, 1);
       if (effect !== "retried-item") continue;
+      if (child.waits !== undefined) workflowItems.push(stored.id);
       revives ||= child.state === "cancelled" && child.cancelledBy !== BY_PARENT &&
         !expiryOf(child);
       if (isNested || !child.waits?.itemPages || histories++ >= HISTORIES_MAX) continue;
@@ -215,7 +219,8 @@ async function survey(
   add("unread-item", failed - seen);
   add("skipped-item", skipped);
   add("kept-item", completed);
-  return { items, revives, isNested, mayBeNested: histories > HISTORIES_MAX, sample };
+  const mayBeNested = histories > HISTORIES_MAX;
+  return { items, workflowItems, revives, isNested, mayBeNested, sample };
 }
 
 function effectOn({ state, waits }: JobState): ItemEffect {

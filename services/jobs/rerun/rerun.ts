@@ -30,6 +30,7 @@ import { readEarlierJobs } from "./earlier_jobs.ts";
 import { type Effect, effectsOf } from "./effects.ts";
 import { entriesOf } from "./entries.ts";
 import { type PlannedRepair, readFailedFanOuts, readRepair, repairableOf } from "./failed_items.ts";
+import { failuresOf } from "./failures.ts";
 import { Journal, type Outline, pagesOf } from "./journal.ts";
 import type { SharedKeyDeps } from "../submit/shared_key.ts";
 import { Obstacle, TemporaryObstacle } from "./obstacle.ts";
@@ -54,6 +55,8 @@ interface Subject {
 interface Forecast {
   readonly plan: Plan;
   readonly effects: readonly Effect[];
+  /** Of all fan-outs that it repairs. */
+  readonly workflowItems: PlannedRepair["workflowItems"];
   readonly warnings: readonly string[];
 }
 
@@ -170,7 +173,8 @@ export async function readRerun(
     checkNotRunning(job);
     const entries = entriesOf(job, outline);
     const failed = await readFailedFanOuts(journal, onlyFailed ? outline : []);
-    const cut = cutOf(job, entries, { ...wish, failedFanOuts: [...failed.keys()] });
+    const failures = onlyFailed ? failuresOf(job, outline).keys() : [];
+    const cut = cutOf(job, entries, { ...wish, failed: [...failed.keys(), ...failures] });
     checkUndos(job);
     if (job.finishedAtMs === null) await checkChildren(system, job.waits ?? NO_WAITS, cut);
     const lines = await withNeeded(journal, outline, cut);
@@ -205,7 +209,12 @@ export async function readRerun(
       repairs,
     };
     const plan = planOf(history, { step, turn, id: wish.id, onlyFailed, atMs: nowMs });
-    return { plan, effects: effectsOf(id, history), warnings: warningsOf(history, plan) };
+    return {
+      plan,
+      effects: effectsOf(id, history),
+      workflowItems: [...repairs.values()].flatMap(({ workflowItems }) => workflowItems),
+      warnings: warningsOf(history, plan),
+    };
   } catch (error) {
     if (error instanceof Obstacle) return error.refusal(job.state);
     throw error;

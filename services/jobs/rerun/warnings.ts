@@ -97,8 +97,8 @@ function repairWarningsOf({ entries, cut, repairs }: CutHistory): string[] {
 function repeatedOfOtherItems(history: CutHistory): Entry[] {
   const { job, entries, cut, wish } = history;
   if (cut.targets.every(({ key }) => key === undefined)) return [];
-  const failedFanOuts = cut.targets.map(({ id }) => id);
-  const { kept } = cutOf(job, entries, { ...wish, onlyItems: true, failedFanOuts });
+  const failed = cut.targets.map(({ id }) => id);
+  const { kept } = cutOf(job, entries, { ...wish, onlyItems: true, failed });
   return entries.filter((one) =>
     one.key !== undefined && kept.has(one.id) && !cut.kept.has(one.id) &&
     (one.kind === "step"
@@ -109,6 +109,7 @@ function repeatedOfOtherItems(history: CutHistory): Entry[] {
 
 /** What has ended before the rerun's start is certainly not built on it. */
 function isOrderUncertain({ entries, cut: { targets } }: CutHistory): boolean {
+  if (targets.length === 0) return false;
   const startAt = Math.min(
     ...targets.map(({ delivered, isInner }) => delivered?.at ?? (isInner ? 0 : Infinity)),
   );

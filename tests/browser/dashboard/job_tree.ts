@@ -224,7 +224,7 @@ async function claimsLittle({ page, complaints, url, client }: Visit, open: Open
   await row(page, /^Children items/).click();
   await row(page, /^Item 0 .*failed/).waitFor();
   for (const { id } of await client.list("name=shaky")) {
-    await send(client, `POST /job/${encodeURIComponent(id)}/retry`, {});
+    await send(client, `POST /job/${encodeURIComponent(id)}/retry`, { fromStart: true });
   }
   await row(page, /^Item 0 .*completed/).waitFor();
   await page.getByText("This job's state is now completed.").waitFor();

@@ -3,6 +3,7 @@
  * @module
  */
 import assert from "node:assert/strict";
+import { wayPastBlockOf } from "../../support/past_block.ts";
 import { parseValue } from "../../../runtime/json/values.ts";
 import { writeJson } from "../../../sdk/typescript/client/json_text.ts";
 import { FINAL_STATES, type JobView } from "../../support/client.ts";
@@ -128,6 +129,17 @@ export class Scene implements AsyncDisposable {
     }, () => `an answer to ${method} ${path}`);
     assert.ok(status < 300, `${method} ${path}: ${status} ${text}`);
     return parseValue(text, true) as Body;
+  }
+
+  /** Retries a job, if need be past a block that has undone nothing. */
+  async retryPastBlock(id: string): Promise<void> {
+    const ids = [id];
+    const { refusals } = await this.api<{ refusals?: { reason: string }[] }>(
+      "POST",
+      "/jobs/retry",
+      { ids, dryRun: true },
+    );
+    await this.api("POST", `/job/${id}/retry`, wayPastBlockOf(refusals?.[0]?.reason)?.body);
   }
 
   /** Submits a job for a handler of the program, and returns its id. */

@@ -12,6 +12,7 @@ import {
   untilAvailable,
 } from "../../support/client.ts";
 import { eventually, pause } from "../../support/eventually.ts";
+import { wayPastBlockOf } from "../../support/past_block.ts";
 import { mayKeepChildError, type Place } from "./places.ts";
 import { CHILD_ATTEMPTS, handlerOf, type Program, statementsOf } from "./program.ts";
 import type { Payload } from "./questions.ts";
@@ -174,7 +175,21 @@ export class RealRun {
       const refusal = await this.#request(`/job/${encodeURIComponent(childId)}/retry`);
       if (refusal === undefined) return undefined;
     }
-    return await this.#request(`/job/${id}/retry`);
+    return await this.#retryPastBlocks(id);
+  }
+
+  /** The steps in the programs' `catch` and `finally` blocks undo nothing. */
+  async #retryPastBlocks(id: string): Promise<string | undefined> {
+    const retry = (id: string, json = {}) =>
+      this.#request(`/job/${encodeURIComponent(id)}/retry`, { json });
+    let refusal = await retry(id);
+    for (let way; (way = wayPastBlockOf(refusal));) {
+      refusal = await retry(way.id ?? id, way.body);
+      if (refusal !== undefined || way.id === undefined) continue;
+      // The job goes on by itself, unless it has another such block or another failed child.
+      if ((await this.#options.client.job(id) as Job).state === "failed") refusal = await retry(id);
+    }
+    return refusal;
   }
 
   /** Waits until a job has ended, or is held or stuck. */

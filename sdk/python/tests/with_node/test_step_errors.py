@@ -44,6 +44,7 @@ def test_a_step_is_retried_before_a_finally_that_waits(rig: Rig, effects: Effect
     assert (result_of(job), job.get().attempt) == ("work", 1)
 
 
+@pytest.mark.test_node(runs=False)
 def test_after_a_compensation_that_waited_only_a_user_retries(rig: Rig, effects: Effects) -> None:
     async def run(ctx: orrery.AsyncContext, _: None) -> None:
         await ctx.step("book", effects.do, "book")
@@ -56,9 +57,11 @@ def test_after_a_compensation_that_waited_only_a_user_retries(rig: Rig, effects:
     job = rig.start(run)
     assert failure_of(job) == (1, "ConnectionError: pay failed (not retried: see the job's log)")
     assert "used other steps or waits before it raised that error" in log_of(job)
-    job.retry()
+    with pytest.raises(orrery.RefusedError, match="may be a compensation"):
+        job.retry()
+    job.retry(from_step="book")
     result_of(job)
-    assert effects == ["book", "pay", "pay"]
+    assert effects == ["book", "pay", "book", "pay"]
 
 
 def test_after_a_compensating_step_the_job_is_not_retried(rig: Rig, effects: Effects) -> None:

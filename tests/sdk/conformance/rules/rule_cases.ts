@@ -46,7 +46,7 @@ async function check(row: Rule, scene: Scene, worker: Program): Promise<void> {
   if (ends === "not retried") {
     const { attempt, error } = await scene.ends(id, "failed");
     assert.deepEqual([attempt, /not retried/.test(error!.message)], [1, true], error!.message);
-    await scene.api("POST", `/job/${id}/retry`);
+    await scene.retryPastBlock(id);
   }
   const { job, changes } = await follow(scene, id, row);
   // The worker's lines come in order, so after this one none of the job's is on its way.
