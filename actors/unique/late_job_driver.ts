@@ -24,6 +24,7 @@ import {
   type UniqueKeyMessage,
   type UniqueKeyReply,
 } from "./behaviour.ts";
+import type { KeyHolder } from "./dedup_rule.ts";
 import { sharedKeyHash } from "./names_driver.ts";
 
 /** Does nothing unless the job waits for a key that won't release it. Rejects with a `Fault` if it has to be repeated. */
@@ -35,21 +36,11 @@ export async function settleLateJob(
   const job = ownJob(stored, {});
   if (job?.finishedAtMs !== null || !isBlockedBy(job, "unique-key")) return;
   if (job.spec.uniqueKey === undefined) return;
-  const keyId = uniqueKeyId(sharedKeyHash({ mode: "unique", key: job.spec.uniqueKey }));
-  const key = await system.read(keyId);
-  const holder = key && decodeUniqueKey(key).holder;
-  if (holder?.jobId === id) {
-    // The key may have missed the job a moment ago, and be about to drop the reservation.
-    if (holder.stage === "reserved") throw unsettled();
-    if ((holder.stage ?? holder.after) !== undefined) return;
-    const asked = await system.ref<UniqueKeyMessage, UniqueKeyReply>(UNIQUE_KEY_KIND, keyId).ask({
-      kind: "readmit",
-      ...readHolderOf(holder),
-      holder: { ...holder, claim: `late ${job.createdAtMs}`, stage: "stored" },
-    });
-    if (asked.kind !== "replied" || asked.reply.kind !== "admitted") throw unsettled();
-    return;
-  }
+  const reclaimed = await reclaimKey(system, { id, uniqueKey: job.spec.uniqueKey }, {
+    claim: `late ${job.createdAtMs}`,
+  });
+  if (reclaimed === "outrun") throw unsettled();
+  if (reclaimed === "held") return;
   const ref = system.ref<JobMessage, JobReply>(JOB_KIND, id);
   const asked = await ref.ask({
     kind: "cancel",
@@ -59,6 +50,53 @@ export async function settleLateJob(
   });
   if (asked.kind !== "replied" || asked.reply.kind !== "done") throw unsettled();
   await ref.ask({ kind: "purge" });
+}
+
+/** A job with an id of its own, and the key that it was submitted with. */
+interface NamedJob {
+  readonly id: ActorId;
+  readonly uniqueKey: string;
+}
+
+/** Gets a late job its key after all. `lost`: the key no longer names its id. `outrun`: try again. Rejects with `Fault`. */
+export async function reclaimKey(
+  system: Pick<ActorSystem, "read" | "ref">,
+  named: NamedJob,
+  /** What the key is to note anew of its holder. */
+  terms: Partial<KeyHolder> & Required<Pick<KeyHolder, "claim">>,
+): Promise<"held" | "lost" | "outrun"> {
+  const keyId = uniqueKeyId(sharedKeyHash({ mode: "unique", key: named.uniqueKey }));
+  const key = await system.read(keyId);
+  const holder = key && decodeUniqueKey(key).holder;
+  if (holder?.jobId !== named.id) return "lost";
+  const isReserved = holder.stage === "reserved";
+  // The key is going to release the job, or has done so, or somebody has ended it.
+  if (!isReserved && (holder.stage ?? holder.after) !== undefined) return "held";
+  if (!await isStranded(system, named)) return "held";
+  const asked = await system.ref<UniqueKeyMessage, UniqueKeyReply>(UNIQUE_KEY_KIND, keyId).ask(
+    isReserved ? { kind: "stored", claim: holder.claim! } : {
+      kind: "readmit",
+      ...readHolderOf(holder),
+      holder: { ...holder, ...terms, stage: "stored" },
+    },
+  );
+  if (asked.kind !== "replied") throw noAnswer(asked.kind);
+  return asked.reply.kind === "admitted" ? "held" : "outrun";
+}
+
+/** Tells whether the job is stored, and still waits for that key. */
+export async function isStranded(
+  system: Pick<ActorSystem, "read">,
+  { id, uniqueKey }: NamedJob,
+): Promise<boolean> {
+  const job = ownJob(await system.read(id), {});
+  return job !== undefined && isBlockedBy(job, "unique-key") && job.finishedAtMs === null &&
+    job.spec.uniqueKey === uniqueKey;
+}
+
+export function noAnswer(why: string): Fault {
+  const message = `could not reach the unique key's record or its job: ${why}`;
+  return new Fault("job.submit", "timeout", { message });
 }
 
 function unsettled(): Fault {

@@ -6,23 +6,19 @@
  * submitter has gone, its outbox entry does that (actors/unique/late_job_driver.ts).
  * @module
  */
-import { isBlockedBy } from "../../../actors/job/blockers.ts";
 import { decodeJob, JOB_KIND } from "../../../actors/job/codec.ts";
 import type { JobMessage, JobReply } from "../../../actors/job/messages.ts";
-import { ownJob } from "../../../actors/job/ownership.ts";
 import type { JobSpec } from "../../../actors/job/spec.ts";
 import { draftOfChildNews } from "../../../actors/job/waits/outbox.ts";
 import type { OutboxMessage } from "../../../actors/outbox/outbox.ts";
 import {
-  decodeUniqueKey,
-  readHolderOf,
   UNIQUE_KEY_KIND,
   uniqueKeyId,
   type UniqueKeyMessage,
   type UniqueKeyReply,
 } from "../../../actors/unique/behaviour.ts";
 import type { KeyHolder } from "../../../actors/unique/dedup_rule.ts";
-import { Fault } from "../../../runtime/fault.ts";
+import { isStranded, noAnswer, reclaimKey } from "../../../actors/unique/late_job_driver.ts";
 import type { ActorId } from "../../../runtime/ids.ts";
 import type { NewActor } from "../../../runtime/system/actor_system.ts";
 import { recordOfState } from "../record.ts";
@@ -55,8 +51,9 @@ export async function admitNamed(
 ): Promise<SubmitOutcome | "outrun" | "busy"> {
   const { system, clock, ids, queues } = deps;
   const { id } = own;
+  const late = { id, uniqueKey: spec.uniqueKey! };
   const isFree = !own.mayBeDeleted && await freeId(deps, id, own.triedAtMs);
-  if (!isFree && !await isStranded(deps, id, spec)) return await own.taken();
+  if (!isFree && !await isStranded(system, late)) return await own.taken();
   // The job that it was to follow has ended since the key was read, and left it its id.
   if (isFree && holder.after === id) return "outrun";
   const nowMs = clock.wallMs();
@@ -77,41 +74,14 @@ export async function admitNamed(
   const stored = await key.ask({ kind: "stored", claim });
   if (stored.kind !== "replied" && stored.kind !== "missing") throw noAnswer(stored.kind);
   const isLate = stored.kind === "missing" || stored.reply.kind !== "admitted";
-  const hasLostKey = isLate && !await reclaim(deps, { hash, spec, id }, named);
-  if (hasLostKey && await withdraw(deps, id)) return "outrun";
+  let reclaimed = isLate ? "outrun" : "held";
+  while (reclaimed === "outrun") reclaimed = await reclaimKey(system, late, named);
+  if (reclaimed === "lost" && await withdraw(deps, id)) return "outrun";
   if (isFree) system.ref<OutboxMessage, never>(entry.kind, entry.id).tell({ kind: "told" });
   if (outcome.kind !== "accepted" || holder.after !== undefined) return outcome;
   const released = { ...outcome.record.job, waiting: null };
   const place = { id, version: outcome.record.version, shard: system.shardOf(id) };
   return { kind: "accepted", record: recordOfState(released, place, { nowMs, queues }) };
-}
-
-/** Gets a late job its key after all. False: the key no longer names its id. */
-async function reclaim(
-  deps: SubmissionDeps,
-  { hash, spec, id }: { readonly hash: string; readonly spec: JobSpec; readonly id: ActorId },
-  named: KeyHolder,
-): Promise<boolean> {
-  const keyId = uniqueKeyId(hash);
-  const stored = await deps.system.read(keyId);
-  const present = stored && decodeUniqueKey(stored).holder;
-  if (present?.jobId !== id) return false;
-  // Otherwise another try has released the job, or somebody has ended it.
-  if (!await isStranded(deps, id, spec)) return true;
-  const asked = await deps.system.ref<UniqueKeyMessage, UniqueKeyReply>(UNIQUE_KEY_KIND, keyId).ask(
-    present.stage === undefined
-      ? { kind: "readmit", ...readHolderOf(present), holder: { ...named, stage: "stored" } }
-      : { kind: "stored", claim: present.claim! },
-  );
-  if (asked.kind !== "replied") throw noAnswer(asked.kind);
-  return asked.reply.kind === "admitted" || await reclaim(deps, { hash, spec, id }, named);
-}
-
-/** Tells whether an earlier try has stored the job too late for its reservation, and died. */
-async function isStranded({ system }: SubmissionDeps, id: ActorId, spec: JobSpec) {
-  const job = ownJob(await system.read(id), {});
-  return job !== undefined && isBlockedBy(job, "unique-key") && job.finishedAtMs === null &&
-    job.spec.uniqueKey === spec.uniqueKey;
 }
 
 /** Calls off the deletion of such a job, or rejects if that has begun (unique.Q12). */
@@ -131,9 +101,4 @@ async function withdraw({ system }: SubmissionDeps, id: ActorId): Promise<boolea
   if (decodeJob(revoked.snapshot).startedAtMs !== null) return false;
   await job.ask({ kind: "purge" });
   return true;
-}
-
-function noAnswer(why: string): Fault {
-  const message = `could not reach the unique key's record or its job: ${why}`;
-  return new Fault("job.submit", "timeout", { message });
 }
