@@ -400,7 +400,11 @@ type JobOrder =
     readonly delayMs?: number;
     readonly isNeedless?: true;
   }
-  | Signed & { readonly kind: "amend"; readonly amendment: JobAmendment }
+  | Signed & {
+    readonly kind: "amend";
+    readonly amendment: JobAmendment;
+    readonly ifVersion?: number | undefined;
+  }
   /** Its ordered key calls the place with this ticket. `callsAgain`: it will do so again if the job takes its turn. */
   | {
     readonly kind: "your-turn";
@@ -450,6 +454,8 @@ export type JobReply =
     readonly hasLeftChildren?: true;
     /** To `your-turn`: it still waits for its unique key. */
     readonly isFollower?: true;
+    /** To `your-turn`: it is a retried undo that keeps this turn while it waits for that of another key. */
+    readonly awaitsOtherKey?: true;
     /** To `your-turn`: it is a list that waits for its time only until a job waits for it (order.T9). */
     readonly yields?: true;
     readonly children?: {

@@ -9,7 +9,7 @@ import { isBlockedBy } from "./blockers.ts";
 import { earlyRetry } from "./commands/early_retry.ts";
 import { collect, hasMoreItems } from "./collect/additions.ts";
 import { failKeylessList } from "./collect/required_key.ts";
-import { amend } from "./commands/amend.ts";
+import { amend, HAS_CHANGED } from "./commands/amend.ts";
 import { cancel, cancelQueued, hurry, revoke, runNow, supersede } from "./commands/commands.ts";
 import { complete } from "./commands/complete.ts";
 import { forgetParent, purge, purgeIfPastRetention } from "./commands/purge.ts";
@@ -148,7 +148,7 @@ export function receive(
     case "cancel":
       if (message.ifParked && !mustPark(job)) return unchanged(job);
       if (message.ifVersion !== undefined && message.ifVersion + 1 !== context.nextVersion) {
-        return refused(job, "it has changed in the meantime");
+        return refused(job, HAS_CHANGED);
       }
       return message.ifQueuedBeforeMs === undefined
         ? cancel(job, context)
@@ -203,6 +203,9 @@ export function receive(
     case "parents-ended":
       return parentsEnded(job, message, context);
     case "amend":
+      if (message.ifVersion !== undefined && message.ifVersion + 1 !== context.nextVersion) {
+        return refused(job, HAS_CHANGED);
+      }
       return withTombstone(amend(job, message.amendment, context), job, context);
     case "key-free":
       return keyFree(job, context);

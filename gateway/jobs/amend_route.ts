@@ -65,7 +65,7 @@ export function amendRoute(clock: Pick<Clock, "wallMs">, valueBytesMax: number):
       200: { description: "Changed", schema: jobResponseSchema },
       409: {
         description:
-          "awaitParents was set, but the job is in no upfront flow; it still waits for its key; or its retention can't be shortened",
+          "awaitParents was set, but the job is in no upfront flow, or would close a circle of waiting jobs; it still waits for its key; or its retention can't be shortened",
       },
     },
     remoteControl: ({ params: { id }, body }, caller) =>

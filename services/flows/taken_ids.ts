@@ -82,7 +82,7 @@ async function firstUnderWay(
   return undefined;
 }
 
-function named(ids: readonly string[]): string {
+export function named(ids: readonly string[]): string {
   return ids.slice(0, NAMED_MAX).join(", ") + (ids.length > NAMED_MAX ? " and others" : "");
 }
 

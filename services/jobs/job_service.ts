@@ -100,6 +100,7 @@ import { rerunJob, RERUNS_IN_FLIGHT_MAX } from "./rerun/rerun.ts";
 import { RetryWarnings } from "./retry_warnings.ts";
 import { refusalOfChild, refusalOfStanding, Standings } from "./standing.ts";
 import { prepareAmendment } from "./amendment.ts";
+import { amendOutsideCircles } from "./awaited_parents.ts";
 import { retakeUniqueKey } from "./unique_retry.ts";
 import { NEEDS_UPGRADE, type VersionGate } from "../versions/version_gate.ts";
 
@@ -395,9 +396,23 @@ class Jobs implements JobService {
   ): Promise<CommandOutcome> {
     await this.#reserveChange(id, { ...amendment, ...asked });
     if (!isJobId(id)) return { kind: "missing" };
-    const prepared = await prepareAmendment(this.#deps, amendment, { id, ...asked });
-    if ("kind" in prepared) return prepared;
-    return await this.#ask(id, { kind: "amend", amendment: prepared, ...askedBy(asked) });
+    const amend = async (ifVersion?: number) => {
+      const prepared = await prepareAmendment(this.#deps, amendment, { id, ...asked });
+      if ("kind" in prepared) return prepared;
+      return await this.#ask(id, {
+        kind: "amend",
+        amendment: prepared,
+        ifVersion,
+        ...askedBy(asked),
+      });
+    };
+    if (!amendment.parks) return await amend();
+    return await amendOutsideCircles(this.#system, {
+      id,
+      onBehalfOf: asked.onBehalfOf,
+      amend,
+      touch: (id, ifVersion) => this.#ask(id, { kind: "amend", amendment: {}, ifVersion }),
+    });
   }
 
   /** Asks for the room that a job needs with another payload or checkpoint, or in another queue. */

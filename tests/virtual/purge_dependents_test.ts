@@ -1,5 +1,7 @@
 /** What a purge or a cancellation does to the jobs that wait for its own (removal.R1, upfront.F5). */
 import assert from "node:assert/strict";
+import { JOB_KIND } from "../../actors/job/codec.ts";
+import { actorId } from "../../runtime/ids.ts";
 import { decodeFlow } from "../../actors/flow/codec.ts";
 import { flowActorId } from "../../actors/flow/ids.ts";
 import { receiveUpfront } from "../../actors/flow/upfront/reducer.ts";
@@ -93,12 +95,13 @@ Deno.test("a bulk cancellation runs no selected job that ignores its parent's fa
 });
 
 Deno.test("the passes end when jobs wait for each other in a circle (removal.P1)", async () => {
-  const { flow, client, ran } = removalNode();
+  const { flow, client, ran, world } = removalNode();
   await client.submit("work", null, { id: "a", ...LATER });
   const a = (parent: string) => ({ ...job("a", [parent]), existing: true });
   await flow("f", [job("root", [], LATER), a("root"), job("b", ["a"])]);
   await flow("g", [job("b"), a("b")]);
-  await client.job("a").amend({ awaitParents: true });
+  // As 0.10.0 has let an amendment do.
+  await world.system.ref(JOB_KIND, actorId("a")).ask({ kind: "amend", amendment: { parks: true } });
   const { refusals } = await client.matching({ ...QUEUED, limit: 1 }).apply("purge");
   assert.match(refusals![0]!.reason, /in another batch still waits/);
   assert.deepEqual([await client.matching(QUEUED).apply("purge"), ran], [all(3), []]);

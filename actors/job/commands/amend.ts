@@ -12,6 +12,8 @@ import { isChildId } from "../submitting/child_ids.ts";
 import { parking } from "../upfront.ts";
 import { withBody } from "./respec.ts";
 
+export const HAS_CHANGED = "it has changed in the meantime";
+
 export function amend(
   job: JobState,
   { payload = job.spec.payload, log = [], parks, retention, releasesKey: _asked, ...patch }:
