@@ -61,6 +61,7 @@ const specs: fc.Arbitrary<JobSpec> = fc.record({
   incarnation: fc.constant("3f0c9a17be42"),
   keyOrigin: fc.constantFrom("caller" as const, "declined" as const, "submitter" as const),
   retakesTurn: fc.constant(true as const),
+  retakenTickets: fc.constant(["", "ticket"]),
   callersTurns: fc.constant(["accounts account-7"]),
   submittedBy: fc.constantFrom(actorId("a/b")),
   submitter: fc.constantFrom("ci", "jwt:alice"),

@@ -133,8 +133,10 @@ export interface JobSpec {
   readonly keyOrigin?: "caller" | "declined" | "submitter";
   /** The ordered keys whose turn the jobs that wait for it had when it was created, and their unique key (submitting/callers_turns.ts). */
   readonly callersTurns?: readonly string[];
-  /** It is a retried undo that takes its place in the last of those ordered keys (submitting/retried_undo.ts). */
+  /** It is a retried undo that takes its place in the first of those ordered keys for which it has no ticket below. */
   readonly retakesTurn?: true;
+  /** With these, it has the turns of the first of those keys; empty: that one needs none (submitting/retried_undo.ts). */
+  readonly retakenTickets?: readonly string[];
   /** W3C trace id (32 hex digits) of the request that created it; null without tracing. */
   readonly traceId: string | null;
   /** The span of its submission (16 hex digits), the parent of its attempts' spans; absent: they are not traced. */

@@ -30,7 +30,7 @@ const JOBS_READ_MAX = 256;
 type System = Pick<ActorSystem, "read">;
 type Path = readonly { readonly id: ActorId; readonly job: JobState }[];
 
-/** The place of the undo, of its descendant or of its ended job, that is to go ahead; undefined: the ended job `start` is in no cycle. */
+/** The place of the undo, of its descendant or of its ended job, that is to go ahead; undefined: `start`, an ended job or a retried undo, is in no cycle. */
 export async function readDeadlocked(system: System, start: ActorId): Promise<Place | undefined> {
   const seen = new Set<ActorId>();
   const cycleFrom = async (id: ActorId, path: Path): Promise<Path | undefined> => {

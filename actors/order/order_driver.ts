@@ -17,7 +17,7 @@ import type { JobEvent, JobSubscriber } from "../job/events.ts";
 import type { JobMessage, JobReply } from "../job/messages.ts";
 import type { MessageOutcome } from "../../runtime/actor/envelope.ts";
 import { ORDERED_KEY_KIND, type OrderedKeyMessage, type OrderedKeyTask } from "./behaviour.ts";
-import { followsHeldJob } from "./deadlock_driver.ts";
+import { followsHeldJob, readDeadlocked } from "./deadlock_driver.ts";
 import type { OutboxMessage } from "../outbox/outbox.ts";
 import { entryId, leavingTicket } from "./ids.ts";
 import { ORDER_OUTBOX } from "./outbox.ts";
@@ -134,10 +134,20 @@ export class OrderDriver implements JobSubscriber {
           isTooSoon ? this.#call(call, key, { isTooSoon }) : answer()
         ).catch(reportIfBug);
       }
+      if (isTaken && reply.awaitsOtherKey && !callsAgain) {
+        return void this.#endDeadlock(id).then(answer).catch(reportIfBug);
+      }
       if (!isTaken || !callsAgain) return answer();
       if (this.#secondCalls.length === 0) this.#beginTick();
       this.#secondCalls[0]!.set(key, call);
     });
+  }
+
+  async #endDeadlock(undo: ActorId): Promise<void> {
+    const place = await readDeadlocked(this.system, undo);
+    if (place === undefined) return;
+    const message: JobMessage = { kind: "go-ahead", ticket: place[1] };
+    this.#send({ kind: JOB_KIND, id: place[0] }, message);
   }
 
   /** For a list that yields (order.T9). While a relay has yet to show what follows it, the key repeats its task. */

@@ -47,8 +47,13 @@ import {
   withLogLine,
   withState,
 } from "../job/step.ts";
-import { orderedKeyOf, uniqueKeyOf } from "../job/submitting/callers_turns.ts";
-import { outOfCallersTurn } from "../job/submitting/retried_undo.ts";
+import {
+  callersOrderedKeys,
+  orderedKeyOf,
+  turnOf,
+  uniqueKeyOf,
+} from "../job/submitting/callers_turns.ts";
+import { outOfCallersTurn, withRetaken } from "../job/submitting/retried_undo.ts";
 import { RELAY_QUEUE, relayTaskOf } from "../job/submitting/relay.ts";
 import { isUndoing } from "../job/waits/state.ts";
 import { isWindingDown } from "../job/waits/winding_down.ts";
@@ -63,6 +68,8 @@ export const WATCHED_MS = 1_000;
 const LEAVE_ANYWAY_AFTER_MS = 1_000;
 /** When jobs join by themselves whose sender or flow was to tell their key, ms. It has usually tried again by then. */
 export const JOIN_ANYWAY_AFTER_MS = 30_000;
+
+const AWAITS_OTHER_KEY: JobReply = { kind: "done", awaitsOtherKey: true };
 
 /** Tells whether a queue keeps its keys in order now. */
 export type IsOrdered = (queue: string) => boolean;
@@ -81,6 +88,16 @@ export interface TurnTerms {
 export function keyIdOf(spec: JobSpec): ActorId {
   const { queue, concurrencyKey } = orderedKeyOf(spec);
   return orderedKeyId(queue, concurrencyKey ?? "");
+}
+
+/** The turns that a retried undo has beside its place (../job/submitting/retried_undo.ts). */
+export function retakenTurnsOf(
+  spec: JobSpec,
+): { readonly key: ActorId; readonly ticket: string }[] {
+  return callersOrderedKeys(spec).flatMap(({ queue, concurrencyKey }, at) => {
+    const ticket = spec.retakenTickets?.[at];
+    return ticket ? { key: orderedKeyId(queue, concurrencyKey!), ticket } : [];
+  });
 }
 
 /** Tells whether such a job takes a place if its queue is ordered (submit.IK2). */
@@ -131,6 +148,9 @@ export function takeTurn(
   { ticket, callsAgain, isAwaited }: Extract<JobMessage, { readonly kind: "your-turn" }>,
   { id, nowMs }: ReducerContext,
 ): JobStep {
+  if (called.spec.retakenTickets?.includes(ticket)) {
+    return unchanged(called, called.turn?.isHeld ? AWAITS_OTHER_KEY : DONE);
+  }
   // Its room can be faster than its deadline.
   const isFromRoom = seatOfJob(id, called)?.ticket === ticket && mayHavePlace(called) &&
     !isTooEarlyForPlace(called, nowMs);
@@ -162,19 +182,25 @@ export function takeTurn(
   return transitionTo(job, { state, turn: { ...turn, ...watched } }, { nowMs, reply });
 }
 
-/** `go-ahead`: from now on the job takes no place, like a child with the key of its caller. One that has ended only takes its turn. */
+/**
+ * `go-ahead`: from now on the job takes no place, like a child with the key of its caller. One that has ended, or
+ * retakes a caller's key, only takes its turn.
+ */
 export function goAhead(
   job: JobState,
   { ticket }: Extract<JobMessage, { readonly kind: "go-ahead" }>,
   { nowMs }: ReducerContext,
 ): JobStep {
   if (job.turn?.ticket !== ticket || !job.turn.isHeld) return refused(job, "it no longer waits");
-  const { retakesTurn: _, ...own } = job.spec;
-  const spec = { ...own, keyOrigin: "caller" } as const;
+  const callersTurns = [...job.spec.callersTurns ?? [], turnOf(job.spec)];
+  const spec = { ...job.spec, keyOrigin: "caller", callersTurns } as const;
+  const turn = { ticket, isHeld: false };
   return withLogLine(
-    job.finishedAtMs === null
-      ? withBody(transitionTo({ ...job, spec }, {}, { nowMs }))
-      : unchanged({ ...job, turn: { ticket, isHeld: false } }),
+    job.finishedAtMs !== null
+      ? unchanged({ ...job, turn })
+      : job.spec.retakesTurn
+      ? transitionTo(job, { turn }, { nowMs })
+      : withBody(transitionTo({ ...job, spec }, {}, { nowMs })),
     `${new Date(nowMs).toISOString()} this job goes ahead of the others of its key ` +
       `"${orderedKeyOf(job.spec).concurrencyKey}", because the first of them waits for it`,
   );
@@ -225,14 +251,45 @@ export function awaitTurn(
 
 /** Lets a job that has ended, moved, come back or got another time leave or join its ordered key (order.T3). */
 export function joinOrLeaveKey(asked: JobStep, change: JobChange, terms: TurnTerms): JobStep {
+  const step = withPlace(asked, change, terms);
+  const { retakesTurn, retakenTickets } = change.before.spec;
+  if (!retakesTurn && !retakenTickets) return step;
+  const isOver = step.state.finishedAtMs !== null && !isWindingDown(step.state);
+  return isOver ? leavingRetakenTurns(step, change) : joiningNextKey(step, change, terms);
+}
+
+/** A retried undo that has got the turn of a caller's key keeps it, and joins the next key that it needs. */
+function joiningNextKey(step: JobStep, { context }: JobChange, terms: TurnTerms): JobStep {
+  const { turn, ...job } = step.state;
+  if (!job.spec.retakesTurn || turn?.isHeld !== false || job.state === "running") return step;
+  const tickets = [...job.spec.retakenTickets ?? [], turn.ticket];
+  const next = { ...job, spec: withRetaken(job.spec, tickets, terms.isOrdered) };
+  if (!needsTurn(next, terms)) return step;
+  const joined = moved(withBody(withState(step, next)), { job: next, joins: true, context });
+  return step.reply === DONE ? { ...joined, reply: AWAITS_OTHER_KEY } : joined;
+}
+
+function leavingRetakenTurns(step: JobStep, { before, context }: JobChange): JobStep {
+  if (before.spec.retakenTickets === undefined) return step;
+  const { id: owner, nowMs } = context;
+  const { retakesTurn: _, retakenTickets: __, ...spec } = step.state.spec;
+  const entries = retakenTurnsOf(before.spec).map(({ key, ticket }) => {
+    const entry = { owner, nowMs, ticket: leavingTicket(owner, ticket) };
+    return draftOfNews([{ key, leave: [owner, ticket] }], entry);
+  });
+  return withInserts(withBody(withState(step, { ...step.state, spec })), entries);
+}
+
+function withPlace(asked: JobStep, change: JobChange, terms: TurnTerms): JobStep {
   const { before: job, message, context } = change;
   const step = leavingRoom(outOfCallersTurn(asked, change, terms.isOrdered), change, terms);
   const after = step.state;
   const isOver = !mayHavePlace(after) ||
-    message.kind === "go-ahead" && after.finishedAtMs === null ||
+    message.kind === "go-ahead" && after.finishedAtMs === null && !after.spec.retakesTurn ||
     isTooEarlyForPlace(after, context.nowMs);
-  const hasMoved = after.spec.queue !== job.spec.queue ||
-    after.spec.concurrencyKey !== job.spec.concurrencyKey;
+  const from = orderedKeyOf(job.spec);
+  const to = orderedKeyOf(after.spec);
+  const hasMoved = to.queue !== from.queue || to.concurrencyKey !== from.concurrencyKey;
   const hadToWait = !mayHavePlace(job) ||
     joinsWhenDue(job) && (job.turn ?? after.turn) === undefined;
   const beginsUndos = job.finishedAtMs === null && job.turn === undefined && isUndoing(after); // (order.T10)

@@ -59,7 +59,6 @@ for (const options of [{}, { fromStart: true }, { fromStep: "first" }]) {
 }
 
 const OTHER_QUEUE = { queue: "other" };
-const OTHER_KEY = { concurrencyKey: "seat-8" };
 const HELD_BY = (id: string) => new RegExp(`held by job ${id}: .*retry`);
 
 for (const first of ["undoes", "nests"]) {
@@ -179,32 +178,24 @@ Deno.test("an undo is retried while its job keeps signals, which then go to the 
   assert.deepEqual(ran, ["flaky", 1, 2]);
 });
 
-const UNPLACED = { "a unique key": [UNIQUE, {}], "another ordered key": [ORDERED, OTHER_KEY] };
-
-for (const [what, [key, options]] of Object.entries(UNPLACED)) {
-  Deno.test(`an undo with ${what} is refused only while its job's key is busy, also in bulk`, async () => {
-    const { send, pass, ran, keys, parent, next, flaky, finish } = await setup(
-      "undoes",
-      key!,
-      options,
-    );
-    const retryAll = async (dryRun: boolean) => {
-      const answer = await send("http://localhost/jobs/retry", {
-        method: "POST",
-        headers: { "content-type": "application/json" },
-        body: JSON.stringify({ name: "flaky", state: "failed", dryRun }),
-      });
-      return await answer.text();
-    };
-    await assert.rejects(flaky.retry(), HELD_BY(next.id));
-    for (const dryRun of [true, false]) assert.match(await retryAll(dryRun), HELD_BY(next.id));
-    await finish();
-    for (const dryRun of [true, false]) assert.doesNotMatch(await retryAll(dryRun), /held by/);
-    await pass("5s");
-    assert.deepEqual([ran, keys.size], [["next", "flaky"], 1]);
-    await parent.retry();
-  });
-}
+Deno.test("an undo is refused only while its job's unique key is busy, also in bulk", async () => {
+  const { send, pass, ran, keys, parent, next, flaky, finish } = await setup("undoes", UNIQUE);
+  const retryAll = async (dryRun: boolean) => {
+    const answer = await send("http://localhost/jobs/retry", {
+      method: "POST",
+      headers: { "content-type": "application/json" },
+      body: JSON.stringify({ name: "flaky", state: "failed", dryRun }),
+    });
+    return await answer.text();
+  };
+  await assert.rejects(flaky.retry(), HELD_BY(next.id));
+  for (const dryRun of [true, false]) assert.match(await retryAll(dryRun), HELD_BY(next.id));
+  await finish();
+  for (const dryRun of [true, false]) assert.doesNotMatch(await retryAll(dryRun), /held by/);
+  await pass("5s");
+  assert.deepEqual([ran, keys.size], [["next", "flaky"], 1]);
+  await parent.retry();
+});
 
 for (const [what, key] of Object.entries({ ordered: ORDERED, unique: UNIQUE })) {
   Deno.test(`a child doesn't run again by itself after its ${what} key has moved on`, async () => {

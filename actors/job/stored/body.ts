@@ -87,6 +87,7 @@ export function encodeBody(spec: JobSpec, createdAtMs: number): string {
     c: spec.keyOrigin,
     w: spec.callersTurns,
     W: spec.retakesTurn && 1,
+    K: spec.retakenTickets,
     u: spec.uniqueKey,
     o: spec.hasOwnDelivery && 1,
     i: retry.inherited,
@@ -163,6 +164,8 @@ export function decodeBody(text: string, createdAtMs: number): JobSpec {
   }
   if (callersTurns.length > 0) spec.callersTurns = callersTurns;
   if (annotations.number("W", 0) === 1) spec.retakesTurn = true;
+  const retakenTickets = annotations.texts("K");
+  if (retakenTickets.length > 0) spec.retakenTickets = retakenTickets;
   if (uniqueKey !== undefined) spec.uniqueKey = uniqueKey;
   if (callOrder !== undefined) spec.callOrder = callOrder;
   if (incarnation !== undefined) spec.incarnation = incarnation;

@@ -17,7 +17,7 @@ export function uniqueTurnOf(uniqueKey: string): string {
 
 /** That of the nearest caller is last. */
 export function callersOrderedKeys({ callersTurns = [] }: JobSpec): OrderedKey[] {
-  return callersTurns.flatMap((turn) => {
+  return [...new Set(callersTurns)].flatMap((turn) => {
     const at = turn.indexOf(" ");
     return at > 0 ? { queue: turn.slice(0, at), concurrencyKey: turn.slice(at + 1) } : [];
   });
@@ -35,5 +35,5 @@ export function uniqueKeyOf(spec: JobSpec): string | undefined {
 
 /** The key in which the job takes its place, if it takes one. */
 export function orderedKeyOf(spec: JobSpec): OrderedKey {
-  return spec.retakesTurn && callersOrderedKeys(spec).at(-1) || spec;
+  return spec.retakesTurn && callersOrderedKeys(spec)[spec.retakenTickets?.length ?? 0] || spec;
 }

@@ -136,8 +136,7 @@ export class Planner {
   }
 
   #keyRefusalOf(subject: Subject): Promise<Unmet | undefined> {
-    const { system, standings, terms } = this;
-    return refusalOfMovedKey({ system, standings }, subject, terms);
+    return refusalOfMovedKey(this.standings, subject);
   }
 
   async #ofRetry(subject: Subject): Promise<Plan | Unmet> {

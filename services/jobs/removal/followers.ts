@@ -6,7 +6,7 @@ import { isBlockedBy } from "../../../actors/job/blockers.ts";
 import type { JobState } from "../../../actors/job/state.ts";
 import { decodeOrderedKey, ORDERED_KEY_KIND } from "../../../actors/order/behaviour.ts";
 import type { Place } from "../../../actors/order/page.ts";
-import { keyIdOf } from "../../../actors/order/turns.ts";
+import { keyIdOf, retakenTurnsOf } from "../../../actors/order/turns.ts";
 import { decodeUniqueKey, uniqueKeyId } from "../../../actors/unique/behaviour.ts";
 import { type ActorId, actorId } from "../../../runtime/ids.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
@@ -18,13 +18,21 @@ const PLACES_MAX = 20;
 
 type System = Pick<ActorSystem, "read">;
 
-/** The first places behind the job that has its key's turn. Their jobs may have left since. */
-export async function readPlacesBehind(
-  system: System,
-  job: JobState,
-): Promise<{ readonly places: readonly Place[]; readonly hasMore: boolean }> {
-  const hasTurn = job.turn !== undefined && !isBlockedBy(job, "turn");
-  const stored = hasTurn ? await system.read(keyIdOf(job.spec)) : undefined;
+/** The first places behind a job that has its key's turn. Their jobs may have left since. */
+interface PlacesBehind {
+  readonly places: readonly Place[];
+  readonly hasMore: boolean;
+}
+
+/** For each key whose turn the job has. Only a retried undo can have several. */
+export function readPlacesBehind(system: System, job: JobState): Promise<PlacesBehind[]> {
+  const keys = retakenTurnsOf(job.spec).map(({ key }) => key);
+  if (job.turn !== undefined && !isBlockedBy(job, "turn")) keys.push(keyIdOf(job.spec));
+  return Promise.all(keys.map((key) => readPlacesOf(system, key)));
+}
+
+async function readPlacesOf(system: System, id: ActorId): Promise<PlacesBehind> {
+  const stored = await system.read(id);
   const key = stored?.kind === ORDERED_KEY_KIND && ifReadable(() => decodeOrderedKey(stored));
   if (!key) return { places: [], hasMore: false };
   const hasPages = key.nextPage > key.firstPage;

@@ -164,22 +164,25 @@ export class Surroundings {
   async hasFollowers({ job }: KnownJob): Promise<boolean> {
     const { spec } = job;
     if (uniqueKeyOf(spec) && spec.observer && !isBlockedBy(job, "unique-key")) return true;
-    const { places, hasMore } = await readPlacesBehind(this.system, job);
-    return places.length > 0 || hasMore;
+    const behind = await readPlacesBehind(this.system, job);
+    return behind.some(({ places, hasMore }) => places.length > 0 || hasMore);
   }
 
   /** For each key that this one has, the first jobs that wait for it, in their order. */
   async followersOf(holder: KnownJob): Promise<KnownJob[][]> {
-    const { places } = await readPlacesBehind(this.system, holder.job);
-    const jobs: KnownJob[] = [];
-    for (const [id, ticket] of places) {
-      const known = await this.job(id);
-      if (known?.job.turn?.ticket === ticket) jobs.push(known);
+    const lines: KnownJob[][] = [];
+    for (const { places } of await readPlacesBehind(this.system, holder.job)) {
+      const jobs: KnownJob[] = [];
+      for (const [id, ticket] of places) {
+        const known = await this.job(id);
+        if (known?.job.turn?.ticket === ticket) jobs.push(known);
+      }
+      lines.push(jobs);
     }
     const nextId = await readNextOfUniqueKey(this.system, holder);
     const next = nextId && await this.job(nextId);
     const waits = next && !isEnding(next.job) && isBlockedBy(next.job, "unique-key");
-    return [jobs, waits ? [next] : []];
+    return [...lines, waits ? [next] : []];
   }
 
   async #readJob(id: ActorId): Promise<KnownJob | undefined> {
