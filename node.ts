@@ -11,6 +11,7 @@ import type { Executor } from "./dispatch/executor.ts";
 import type { GatewayServices } from "./gateway/options.ts";
 import { assemble, type Assembly, gatewayOptionsOf } from "./node/assembly.ts";
 import type { NodeOptions } from "./node/options.ts";
+import { joinOlderPlaces, readOlderPlaces } from "./node/older_jobs.ts";
 import { givenPeer, isShared } from "./config/peer.ts";
 import { hasRole } from "./config/roles.ts";
 import type { JobSpec } from "./actors/job/spec.ts";
@@ -134,17 +135,25 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   await reload(parts);
   // Also without a handlers folder: the other nodes wait for it.
   parts.declarations.loaded(parts.executor.handlers());
+  front.setReason("ordered queues: their older jobs get their places");
+  const older = await orUndo(
+    untilReachable(options, () => readOlderPlaces(parts, parts.services.jobs)),
+  );
   const gateway = gatewayOf(parts, { url: served.url, options });
   const traced = options.traces?.tracing.serve(gateway.fetch) ?? gateway.fetch;
   // Polls and heartbeats would drown all other traces. Attempts have their own spans.
   const fetch: Gateway["fetch"] = (request, connection) =>
     (request.url.endsWith(WORK_PATH) ? gateway.fetch : traced)(request, connection);
-  front.handOver({ fetch, stop: () => gateway.stop() });
+  const open = () => {
+    front.handOver({ fetch, stop: () => gateway.stop() });
+    parts.intake?.start();
+    return becomeReady(parts, { url: served.url, options });
+  };
+  const joined = older.size > 0 && joinOlderPlaces(parts, older);
   for (
     const part of [parts.system, parts.alerts, parts.features.history.driver, cluster?.cluster]
   ) part?.start();
-  parts.intake?.start();
-  const ready = becomeReady(parts, { url: served.url, options });
+  const ready = joined ? joined.then(open) : open();
   void parts.keys.firstKey.then(() => Promise.all([rememberKeys(parts), guardKeylessPort(parts)]));
   logWhyNotReady(parts);
   brokers?.start(ready);

@@ -20,7 +20,9 @@
  * order.T8. A job that is called before the
  * one that it follows under its unique key takes the last place, because neither could finish. order.T9. A list that has
  * inherited its key takes its place at once, because its items keep the order of their calls. But it is due as soon as a
- * job waits for it. order.T10. A job that ends without a place takes one for its undos.
+ * job waits for it. order.T10. A job that ends without a place takes one for its undos. order.T11. A job that is older than
+ * the setting has a ticket that follows from it and its key, so a node can give it a place without asking it
+ * (node/older_jobs.ts).
  * @module
  */
 import { isBlockedBy } from "../job/blockers.ts";
@@ -142,6 +144,16 @@ function mayHavePlace(job: JobState): boolean {
   return keepsTurn || !isBlockedBy(job, "parents");
 }
 
+/** For a job of an ordered queue: tells whether it should have got a place when it was created, and didn't (order.T11). */
+export function isOlderThanOrder(job: JobState): boolean {
+  if (job.turn !== undefined) return job.turn.ticket === ticketOfOlderJob(job);
+  return takesPlace(job.spec) && mayHavePlace(job) && !joinsWhenDue(job);
+}
+
+export function ticketOfOlderJob({ spec, createdAtMs }: JobState): string {
+  return ticketOf(`${keyIdOf(spec)} ${createdAtMs}`);
+}
+
 /** `your-turn`: the key calls a place. Refused if the job no longer has that ticket. */
 export function takeTurn(
   called: JobState,
@@ -154,7 +166,9 @@ export function takeTurn(
   // Its room can be faster than its deadline.
   const isFromRoom = seatOfJob(id, called)?.ticket === ticket && mayHavePlace(called) &&
     !isTooEarlyForPlace(called, nowMs);
-  const job = isFromRoom ? { ...called, turn: { ticket, isHeld: true } } : called;
+  const isOlder = called.turn === undefined && isOlderThanOrder(called) &&
+    ticketOfOlderJob(called) === ticket;
+  const job = isFromRoom || isOlder ? { ...called, turn: { ticket, isHeld: true } } : called;
   if (job.turn?.ticket !== ticket) return refused(job, "it no longer has that place");
   const turn = { ticket, isHeld: false };
   if (job.finishedAtMs !== null) {
@@ -177,7 +191,7 @@ export function takeTurn(
       ? unchanged(job, reply)
       : transitionTo(job, { turn }, { nowMs, reply });
   }
-  const state = job.runAtMs <= nowMs ? "pending" : job.state;
+  const state = job.runAtMs <= nowMs && job.state !== "running" ? "pending" : job.state;
   const watched = callsAgain && { watchedToMs: nowMs + WATCHED_MS };
   return transitionTo(job, { state, turn: { ...turn, ...watched } }, { nowMs, reply });
 }
@@ -233,7 +247,8 @@ export function awaitTurn(
     if (job.turn?.isHeld) return refused(job, "it waits for its turn"); // (order.T1)
     if (lacksPlace(job, terms)) {
       if (isTooEarlyForPlace(job, context.nowMs)) return refused(job, "it is not due yet");
-      return moved({ state: job, reply: DONE, effects: [] }, { job, joins: true, context });
+      const step = { state: job, reply: DONE, effects: [] };
+      return moved(step, { job, joins: true, isOlder: isOlderThanOrder(job), context });
     }
   }
   if (message.kind !== "your-turn" || job.turn === undefined) return undefined;
@@ -297,7 +312,8 @@ function withPlace(asked: JobStep, change: JobChange, terms: TurnTerms): JobStep
     !isBlockedBy(after, "parents");
   if (joins || (job.turn !== undefined && (isOver || hasMoved))) {
     const afterMs = message.kind === "release" && message.tellsKey ? JOIN_ANYWAY_AFTER_MS : 0;
-    return withMoment(moved(step, { job, joins, afterMs, context }), context);
+    const isOlder = beginsUndos && isOlderThanOrder(job);
+    return withMoment(moved(step, { job, joins, isOlder, afterMs, context }), context);
   }
   if (isOver && !mayHavePlace(job)) return withMoment(step, context);
   // A job that gets another spec is made anew, and keeps its place (order.T2).
@@ -375,16 +391,19 @@ export function withOrderedJobs<State extends CreatesJobs, Message, Reply, Effec
 /** `step`, in which `job` gives up the place it had and, if it `joins`, takes the last one of its key (order.T3). */
 function moved(
   step: JobStep,
-  { job, joins, afterMs = 0, context }: {
+  { job, joins, isOlder = false, afterMs = 0, context }: {
     readonly job: JobState;
     readonly joins: boolean;
+    /** It may have a place already (order.T11). */
+    readonly isOlder?: boolean;
     /** When its outbox entry has it join, ms from now. */
     readonly afterMs?: number;
     readonly context: ReducerContext;
   },
 ): JobStep {
   const { id, nowMs } = context;
-  const ticket = ticketOf(context.unique);
+  const fresh = ticketOf(context.unique);
+  const ticket = isOlder ? ticketOfOlderJob(job) : fresh;
   const seat = joins ? seatOfJob(id, job) : undefined;
   if (seat && seat.room === seatOf(id, keyIdOf(step.state.spec), step.state.runAtMs).room) {
     return joinedThroughRoom(step, seat, context);
@@ -403,7 +422,7 @@ function moved(
   }
   const next = withTurn(step, joins ? { ticket, isHeld: true } : undefined);
   if (news.length === 0) return next;
-  const terms = joins ? { ticket, afterMs } : {
+  const terms = joins ? { ticket: fresh, afterMs } : {
     ticket: leavingTicket(id, job.turn!.ticket),
     afterMs: hasWoundDown ? 0 : LEAVE_ANYWAY_AFTER_MS,
   };

@@ -24,6 +24,7 @@ import type { NodeSystem } from "../../runtime/system/node_system.ts";
 import type { Log } from "../../runtime/telemetry/log.ts";
 import { VERSION } from "../../runtime/version.ts";
 import { assemble, gatewayOptionsOf } from "../assembly.ts";
+import { joinOlderPlaces, readOlderPlaces } from "../older_jobs.ts";
 import { useHandlers } from "../executor/handlers.ts";
 import type { JobService } from "../../services/jobs/service.ts";
 import { servicesOf } from "../services.ts";
@@ -141,15 +142,20 @@ export function makeWorld({ handlers, config: given, startMs, ...parts }: TestPa
     { ...services, node: nodeService(config, { system, slots, executor }) },
     { ...gatewayOptionsOf(node), pages: false },
   );
-  if (parts.boot === undefined) system.start();
-  else void node.host.readSettings().then(() => system.start());
+  const restart = async () => {
+    await node.host.readSettings();
+    const joined = joinOlderPlaces(node, await readOlderPlaces(node, services.jobs));
+    system.start();
+    await joined;
+  };
+  const started = parts.boot === undefined ? void system.start() : restart();
   node.features.history.driver.start();
-  const declaring = declarations.start();
+  const declaring = started?.then(() => declarations.start()) ?? declarations.start();
   const hasSchedules = executor.handlers().some(({ schedule }) => schedule !== undefined);
   // A test's first request finds the declared schedules.
   const fetch: Gateway["fetch"] = (request, ...more) => {
     if (!parts.clientsHaveItsClock) request.headers.delete("arrive-by");
-    return hasSchedules
+    return hasSchedules || started
       ? declaring.then(() => gateway.fetch(request, ...more))
       : gateway.fetch(request, ...more);
   };

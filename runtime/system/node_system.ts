@@ -127,6 +127,7 @@ export class NodeSystem implements ActorSystem {
   #firstShardsByMs: number | undefined;
   #draining = false;
   #closed = false;
+  #holdsWakeups = false;
 
   constructor(options: SystemOptions) {
     const { clock, claimant, log, remoteNodes: elsewhere } = options;
@@ -196,7 +197,7 @@ export class NodeSystem implements ActorSystem {
       clock,
       store,
       admission: options.admission,
-      mayWake: () => this.mayWork,
+      mayWake: () => this.mayWork && !this.#holdsWakeups,
       isActive: (id) => this.#directory.has(id),
       writes: () => elsewhere?.isOnlyNode === false ? undefined : this.#commits.counters.writes,
       ...(elsewhere && { owned: () => this.#ownership.owned() }),
@@ -235,6 +236,15 @@ export class NodeSystem implements ActorSystem {
     this.participation.start();
     this.#wakeups.start();
     this.#sweeper.start();
+  }
+
+  /** Wakes no actor until the returned function is called. Messages are handled as usual. */
+  holdWakeups(): () => void {
+    this.#holdsWakeups = true;
+    return () => {
+      this.#holdsWakeups = false;
+      this.#wakeups.pump();
+    };
   }
 
   /** The next actors that this node will wake by `untilMs`. */

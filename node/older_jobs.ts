@@ -1,0 +1,153 @@
+/**
+ * OlderJobs: a node whose configuration makes a queue ordered first gives places to the jobs that are older than that.
+ *
+ * Intuition: such a job's ticket follows from the job, and it takes that ticket when its key calls it (order.T11). So
+ * only the keys are written to, and any node may do it again. Until that is done, the node wakes and accepts nothing.
+ * Not here: the API, which refuses that change instead (gateway/queues/late_order.ts).
+ * @module
+ */
+import { laneOfJob } from "../actors/job/codec.ts";
+import { ownJob } from "../actors/job/ownership.ts";
+import type { JobState } from "../actors/job/state.ts";
+import { isChildId } from "../actors/job/submitting/child_ids.ts";
+import { NEVER_MS } from "../actors/job/waits/state.ts";
+import { joinKey } from "../actors/order/join_driver.ts";
+import { PAGE_PLACES, type Place } from "../actors/order/page.ts";
+import { isOlderThanOrder, keyIdOf, ticketOfOlderJob } from "../actors/order/turns.ts";
+import { retry } from "../runtime/async.ts";
+import { Fault } from "../runtime/fault.ts";
+import { type ActorId, actorId } from "../runtime/ids.ts";
+import { STORE_RETRY_MAX_MS } from "../runtime/limits.ts";
+import { UnreadableRecord } from "../runtime/unreadable.ts";
+import { mapConcurrently } from "../services/jobs/concurrently.ts";
+import type { JobRecord } from "../services/jobs/requests.ts";
+import type { JobPage, JobService } from "../services/jobs/service.ts";
+import type { Assembly } from "./assembly.ts";
+
+const UNFINISHED = ["running", "pending", "retrying", "scheduled"] as const;
+const PAGE_JOBS = 200;
+const JOIN_PLACES_MAX = 4 * PAGE_PLACES;
+const KEYS_AT_ONCE = 16;
+
+type Parts = Pick<Assembly, "system" | "store" | "clock" | "queues">;
+type Jobs = Pick<JobService, "list">;
+
+/** By the ids of their keys. */
+export type OlderPlaces = ReadonlyMap<ActorId, readonly Place[]>;
+
+interface OlderJob {
+  readonly id: ActorId;
+  readonly ticket: string;
+  readonly createdAtMs: number;
+  readonly lane: string;
+  readonly caller: ActorId | undefined;
+}
+
+/** Needs the queues' stored settings. Rejects with `Fault`. */
+export async function readOlderPlaces(parts: Parts, jobs: Jobs): Promise<OlderPlaces> {
+  const byKey = new Map<ActorId, OlderJob[]>();
+  for (const { name, perKey, followsConfiguration } of parts.queues.all()) {
+    if (!perKey.ordered || !followsConfiguration || !await hasOlderJobs(jobs, name)) continue;
+    for (const state of UNFINISHED) {
+      for await (const record of each(jobs, { queue: name, state }, "oldest")) {
+        const [id, { job }] = [actorId(record.id), record];
+        if (!isOlderThanOrder(job)) continue;
+        const [ticket, lane, caller] = [ticketOfOlderJob(job), laneOfJob(job), callerOf(id, job)];
+        const older = { id, ticket, lane, caller, createdAtMs: job.createdAtMs };
+        byKey.getOrInsert(keyIdOf(job.spec), []).push(older);
+      }
+    }
+  }
+  const places = await mapConcurrently([...byKey], async ([key, older]) => {
+    const line = await childrenFirst(parts, await inOrderOfAcceptance(parts, older));
+    return [key, line.map(({ id, ticket }): Place => [id, ticket])] as const;
+  }, KEYS_AT_ONCE);
+  return new Map(places);
+}
+
+/** Call it before the system starts. Resolves when the keys have the places, however long they can't be reached. */
+export async function joinOlderPlaces(parts: Parts, places: OlderPlaces): Promise<void> {
+  const { system, clock } = parts;
+  const resume = system.holdWakeups();
+  await mapConcurrently([...places], async ([key, line]) => {
+    for (let at = 0; at < line.length; at += JOIN_PLACES_MAX) {
+      await retry(() => joinKey(parts, key, line.slice(at, at + JOIN_PLACES_MAX)), {
+        clock,
+        minTimeout: STORE_RETRY_MAX_MS,
+        maxTimeout: STORE_RETRY_MAX_MS,
+        isRetriable: (error) => error instanceof Fault && !(error instanceof UnreadableRecord),
+      }).catch((error) => {
+        // No newer job can join such a key either.
+        if (!(error instanceof UnreadableRecord)) throw error;
+      });
+    }
+  }, KEYS_AT_ONCE);
+  resume();
+}
+
+/** Reads back only as far as a job that was created in order: those before it have got their places then. */
+async function hasOlderJobs(jobs: Jobs, queue: string): Promise<boolean> {
+  let orderedAtMs = -Infinity;
+  for (const state of UNFINISHED) {
+    for await (const { job } of each(jobs, { queue, state }, "newest")) {
+      if (job.createdAtMs <= orderedAtMs) break;
+      if (isOlderThanOrder(job)) return true;
+      if (job.turn || job.spec.keyOrigin === "submitter") orderedAtMs = job.createdAtMs;
+    }
+  }
+  return false;
+}
+
+async function* each(
+  jobs: Jobs,
+  filter: { readonly queue: string; readonly state: JobState["state"] },
+  order: "newest" | "oldest",
+): AsyncGenerator<JobRecord> {
+  let cursor: string | null = null;
+  do {
+    const query = { filter, order, limit: PAGE_JOBS };
+    const page: JobPage = await jobs.list({ ...query, ...(cursor !== null && { cursor }) });
+    yield* page.records;
+    cursor = page.cursor;
+  } while (cursor !== null);
+}
+
+/** Only the due index knows the order of jobs from the same millisecond. One that isn't in it has begun. */
+async function inOrderOfAcceptance({ store }: Parts, older: OlderJob[]): Promise<OlderJob[]> {
+  const ranks = new Map<ActorId, number>();
+  if (new Set(older.map(({ createdAtMs }) => createdAtMs)).size < older.length) {
+    for (const lane of new Set(older.map(({ lane }) => lane))) {
+      const due = await store.dueInLane({ lane, untilMs: NEVER_MS, limit: older.length });
+      for (const { id } of due) ranks.set(id, ranks.size + 1);
+    }
+  }
+  const rankOf = ({ id }: OlderJob) => ranks.get(id) ?? 0;
+  return older.sort((one, other) =>
+    one.createdAtMs - other.createdAtMs || rankOf(one) - rankOf(other)
+  );
+}
+
+/** A job could wait for a descendant that has named its key, so that one goes just before it. */
+async function childrenFirst({ system }: Parts, line: readonly OlderJob[]): Promise<OlderJob[]> {
+  const ids = new Set(line.map(({ id }) => id));
+  const callers = new Map<ActorId, ActorId | undefined>();
+  const below = new Map<ActorId | undefined, OlderJob[]>();
+  for (const job of line) {
+    let above = job.caller;
+    while (above !== undefined && !ids.has(above)) {
+      if (!callers.has(above)) {
+        const caller = ownJob(await system.read(above), {});
+        callers.set(above, caller && callerOf(above, caller));
+      }
+      above = callers.get(above);
+    }
+    below.getOrInsert(above, []).push(job);
+  }
+  const under = (id?: ActorId): OlderJob[] =>
+    below.get(id)?.flatMap((job) => [...under(job.id), job]) ?? [];
+  return under();
+}
+
+function callerOf(id: ActorId, { spec: { submittedBy } }: JobState): ActorId | undefined {
+  return isChildId(id) && submittedBy !== undefined ? actorId(submittedBy) : undefined;
+}

@@ -1,0 +1,123 @@
+/** The configuration makes a queue ordered that has unfinished jobs. */
+import assert from "node:assert/strict";
+import type { InstanceId } from "../../runtime/ids.ts";
+import { MemoryStore } from "../../runtime/store/memory.ts";
+import { commandNode } from "../support/command_node.ts";
+
+const HOUR_MS = 3_600_000;
+const KEY = { concurrencyKey: "k" };
+
+/** `start` starts the next node on one store, an hour after the one before. */
+function deployment() {
+  let life = 0;
+  const ran: unknown[] = [];
+  const store = new MemoryStore({ wallMs: () => life * HOUR_MS }, { shards: 1 });
+  const start = (ordered: boolean) =>
+    commandNode(
+      {
+        work: (_, name) => void ran.push(name),
+        async sleeps(ctx, name) {
+          await ctx.sleep("3h");
+          ran.push(name);
+        },
+        async calls(ctx, depth: number) {
+          if (depth === 0) await ctx.call("sleeps", "child", KEY);
+          else await ctx.call("calls", depth - 1, { queue: "plain" });
+          ran.push(`caller ${depth}`);
+        },
+      },
+      { queues: { default: { perKey: { ordered } } } },
+      {
+        store,
+        startMs: Date.parse("2027-01-10T12:00:00Z") + ++life * HOUR_MS,
+        ...{ boot: `life-${life}` as InstanceId },
+      },
+    );
+  return { start, ran, store };
+}
+
+Deno.test("older jobs keep their order, whatever they wait for, and newer ones follow", async () => {
+  const { start, ran } = deployment();
+  const before = start(false);
+  await before.client.submit("sleeps", "sleeping", KEY);
+  await before.pass("1s");
+  await before.client.submit("work", "delayed", { ...KEY, delay: "4h" });
+  await before.pass("1s");
+  await before.client.queues.put("default", { paused: true });
+  await before.client.submit("work", "pending", KEY);
+  await before.pass("1s");
+  await before.client.submit("work", "urgent", { ...KEY, priority: 9 });
+  await before.client.submit("work", "other key", { concurrencyKey: "other" });
+  const { client, pass } = start(true);
+  await client.submit("work", "newer", KEY);
+  await client.queues.put("default", { paused: false });
+  await pass("4h");
+  assert.deepEqual(ran, ["other key", "sleeping", "delayed", "pending", "urgent", "newer"]);
+});
+
+Deno.test("a long list keeps its order, whatever its ids, also through another restart", async () => {
+  const { start, ran } = deployment();
+  const before = start(false);
+  await before.client.queues.put("default", { paused: true });
+  const ids = Array.from({ length: 450 }, (_, at) => `job-${at * 7 % 450}`);
+  await before.client.submitMany(ids.map((id) => ({ name: "work", payload: id, id, ...KEY })));
+  await start(true).pass("5s");
+  const { client, pass } = start(true);
+  await client.submit("work", "newer", KEY);
+  await client.queues.put("default", { paused: false });
+  await pass("1m");
+  assert.deepEqual(ran, [...ids, "newer"]);
+});
+
+Deno.test("a schedule that fires at the node's start overtakes no older job", async () => {
+  const { start, ran } = deployment();
+  const before = start(false);
+  await before.client.submit("work", "older", { ...KEY, delay: "90m" });
+  await before.client.schedules.put("s", {
+    every: "1h",
+    job: { name: "work", payload: "fired", ...KEY },
+  });
+  await start(true).pass("40m");
+  assert.deepEqual(ran, ["older", "fired"]);
+});
+
+for (const depth of [0, 1]) {
+  Deno.test(`an older child goes before the job ${depth + 1} above it that has its key`, async () => {
+    const { start, ran } = deployment();
+    const before = start(false);
+    await before.client.submit("calls", depth, KEY);
+    await before.pass("5s");
+    const { client, pass } = start(true);
+    await client.submit("work", "newer", KEY);
+    await pass("3h");
+    assert.deepEqual(ran, ["child", ...["caller 0", "caller 1"].slice(0, depth + 1), "newer"]);
+  });
+}
+
+Deno.test("an older job that is moved before its turn doesn't hold up its former key", async () => {
+  const { start, ran } = deployment();
+  const before = start(false);
+  await before.client.submit("work", "first", { ...KEY, delay: "2h" });
+  await before.client.submit("work", "moved", { ...KEY, id: "moved", delay: "1d" });
+  const { client, pass } = start(true);
+  await client.job("moved").update({ queue: "plain" });
+  await client.submit("work", "newer", KEY);
+  await pass("61m");
+  assert.deepEqual(ran, ["first", "newer"]);
+});
+
+Deno.test("a node's start doesn't read the backlog of a queue that was ordered already", async () => {
+  const { start, store } = deployment();
+  const before = start(true);
+  const job = { name: "work", delay: "1d", ...KEY };
+  await before.client.submitMany(Array.from({ length: 900 }, () => job));
+  let read = 0;
+  const find = store.find.bind(store);
+  store.find = async (query) => {
+    const page = await find(query);
+    read += page.snapshots.length;
+    return page;
+  };
+  await start(true).client.submit("work", null, KEY);
+  assert.ok(read < 450, `${read} were read`);
+});
