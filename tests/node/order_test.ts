@@ -58,4 +58,27 @@ for (const kind of ["SQLite", "Redis"]) {
       await assertOrder([...before, id]);
     },
   );
+
+  Deno.test(
+    `older jobs stay first when the configuration makes their queue ordered on ${kind}`,
+    { ignore: kind === "Redis" && withoutRedis },
+    async () => {
+      await using redis = kind === "Redis" ? await RedisProcess.start() : undefined;
+      await using workspace = await Workspace.create({ inline: ["ledger"] });
+      const store = redis === undefined ? {} : { store: redis.url };
+      const before = await workspace.serve(store);
+      const job = (id: string) => ({ id, name: "ledger", queue: "accounts", concurrencyKey: "k" });
+      const older = Array.from({ length: 40 }, () => job(crypto.randomUUID()));
+      await before.client.queue("accounts", { paused: true });
+      await before.client.bulk(older);
+      await before.node.end("SIGTERM");
+      await workspace.configure({ queues: { accounts: { perKey: { ordered: true } } } });
+      const { client } = await workspace.serve(store);
+      await client.submit(job("newer"));
+      await client.queue("accounts", { paused: false });
+      const jobs = await client.complete([...older, job("newer")]);
+      const starts = readLedger(await workspace.ledger()).filter(({ what }) => what === "start");
+      assert.deepEqual(starts.map(({ jobId }) => jobId), jobs.map(({ id }) => id));
+    },
+  );
 }

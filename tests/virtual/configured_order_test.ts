@@ -1,7 +1,9 @@
 /** The configuration makes a queue ordered that has unfinished jobs. */
 import assert from "node:assert/strict";
+import { joinOlderPlaces, readOlderPlaces } from "../../node/older_jobs.ts";
 import type { InstanceId } from "../../runtime/ids.ts";
 import { MemoryStore } from "../../runtime/store/memory.ts";
+import { QueueSettingsCache } from "../../services/jobs/queue_settings_cache.ts";
 import { commandNode } from "../support/command_node.ts";
 
 const HOUR_MS = 3_600_000;
@@ -120,4 +122,28 @@ Deno.test("a node's start doesn't read the backlog of a queue that was ordered a
   };
   await start(true).client.submit("work", null, KEY);
   assert.ok(read < 450, `${read} were read`);
+});
+
+Deno.test("an older job that runs on another node goes on, and has the turn", async () => {
+  const ran: unknown[] = [];
+  const gate = Promise.withResolvers<void>();
+  const { client, world, pass } = commandNode({
+    async work(_, name) {
+      if (name === "older") await gate.promise;
+      ran.push(name);
+    },
+  });
+  const older = await client.submit("work", "older", KEY);
+  const settings = await world.jobs.queue("default");
+  const ordered = { ...settings, perKey: { ...settings.perKey, ordered: true } };
+  const queues = new QueueSettingsCache([{ ...ordered, followsConfiguration: true }], []);
+  const parts = { ...world, queues };
+  await joinOlderPlaces(parts, await readOlderPlaces(parts, world.jobs));
+  await world.jobs.setQueue(ordered);
+  const newer = await client.submit("work", "newer", KEY);
+  assert.equal((await newer.get()).waiting?.blockedBy, older.id);
+  assert.equal((await older.get()).state, "running");
+  gate.resolve();
+  await pass("5s");
+  assert.deepEqual(ran, ["older", "newer"]);
 });

@@ -7890,7 +7890,7 @@ export interface operations {
                     readonly "application/json": components["schemas"]["Job"];
                 };
             };
-            /** @description awaitParents was set, but the job is in no upfront flow; it still waits for its key; or its retention can't be shortened */
+            /** @description awaitParents was set, but the job is in no upfront flow, or would close a circle of waiting jobs; it still waits for its key; or its retention can't be shortened */
             readonly 409: {
                 headers: {
                     readonly [name: string]: unknown;
