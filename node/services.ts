@@ -82,6 +82,7 @@ function basicServices(options: ServicesOptions): NodeServices {
       newIncarnation: options.newIncarnation,
       onStreamRefresh: options.onStreamRefresh,
       followUpWith: features.jobs.followUpWith,
+      repairForFlowsWith: features.flows.repairWith,
     }),
     workers: new WorkerService({
       system,

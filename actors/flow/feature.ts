@@ -14,7 +14,7 @@ import { SCHEDULE_KIND } from "../schedule/codec.ts";
 import { scheduleActorId } from "../schedule/ids.ts";
 import { flowBehaviour } from "./behaviour.ts";
 import { decodeFlow, FLOW_KIND, readFlowJob } from "./codec.ts";
-import { FlowDriver } from "./flow_driver.ts";
+import { FlowDriver, type FlowDriverOptions } from "./flow_driver.ts";
 import { FLOW_ID_SUFFIX } from "./ids.ts";
 import { RecentEnds } from "./recent_ends.ts";
 import { FLOW_OUTBOX, newsForFlows } from "./upfront/news.ts";
@@ -37,7 +37,9 @@ export const flowFeature = {
     const upfront = new UpfrontDriver(system, clock);
     host.outbox(upfront.route, NEWS_AWAKE_MAX);
     host.events.subscribe({ messages: newsForFlows });
+    let repair: FlowDriverOptions["repair"] | undefined;
     const driver = new FlowDriver({
+      repair: (id, retry) => repair?.(id, retry) ?? Promise.resolve(undefined),
       upfront,
       clock,
       recentEnds,
@@ -59,6 +61,10 @@ export const flowFeature = {
       perform: (effect, snapshot) => driver.perform(effect, snapshot),
       admission: AWAKE_MAX,
     });
+    return {
+      /** Only the job service can repair fan-outs. */
+      repairWith: (given: FlowDriverOptions["repair"]) => void (repair = given),
+    };
   },
 } satisfies Feature;
 

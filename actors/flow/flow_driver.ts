@@ -30,6 +30,8 @@ import type {
   ChildQuery,
   FlowEffect,
   FlowMessage,
+  FlowRetry,
+  FlowRetryOutcome,
   GatheredParents,
   JobEnding,
   ParentQuery,
@@ -57,6 +59,8 @@ export interface FlowDriverOptions {
   readonly send: (flow: ActorId, message: FlowMessage) => void;
   /** Tells a schedule that this flow of it has ended. */
   readonly notifySchedule: (scheduleId: string, flow: ActorId) => void;
+  /** Repairs the fan-outs that a job has failed for, as a user's retry does. Rejects with `Fault`. */
+  readonly repair: (job: ActorId, retry: FlowRetry) => Promise<FlowRetryOutcome>;
   /** Sends a message to a job. */
   readonly sendToJob: (
     job: ActorId,
@@ -118,7 +122,7 @@ export class FlowDriver {
       }
       case "retry":
         this.#toCancel.delete(snapshot.id); // They were meant for its earlier run.
-        return this.#retry(effect, snapshot);
+        return void this.#retry(effect, snapshot);
       case "make":
         return this.options.upfront.make(snapshot);
       case "release":
@@ -144,17 +148,22 @@ export class FlowDriver {
     }
   }
 
-  #retry(
+  async #retry(
     { run, node, jobId, parents, time, by }: FlowEffect & { kind: "retry" },
     flow: Snapshot,
-  ): void {
-    const message: JobMessage = {
+  ): Promise<void> {
+    const message: FlowRetry = {
       kind: "retry",
       onBehalfOf: flowAsMaker(flow),
       ...time,
       ...(parents !== "" && { parents }),
       ...(by !== undefined && { by }),
     };
+    const repaired = await this.options.repair(jobId, message).catch(reportIfBug);
+    if (repaired === "done") {
+      this.options.send(flow.id, { kind: "retried", run, node, outcome: "runs" });
+    }
+    if (repaired !== "left") return;
     this.options.sendToJob(jobId, message, (settled) => {
       const reply = settled.kind === "handled" ? settled.reply : undefined;
       if (reply?.kind === "refused" && reply.isTooEarly) return;

@@ -35,6 +35,7 @@ function setup(stored: readonly Snapshot[] = []) {
   const reads: string[][] = [];
   const store = { down: false };
   const driver = new FlowDriver({
+    repair: () => Promise.resolve("left"),
     ...PLAIN_DRIVER,
     clock,
     read: (ids) => {
@@ -181,13 +182,14 @@ Deno.test("large results are read a few at a time, and a child gets those that f
   assert.deepEqual(told.map((one) => "omitted" in one), keys.map((_, at) => at > 0));
 });
 
-Deno.test("cancels and retries reach the jobs; a retry's outcome reaches the flow", () => {
+Deno.test("cancels and retries reach the jobs; a retry's outcome reaches the flow", async () => {
   const { driver, sentToJobs, settles, sent } = setup();
   const [a, b] = [flowJobId("f", "a"), flowJobId("f", "b")];
   driver.perform({ kind: "cancel", jobIds: [a, b] }, flowOf());
   for (const parents of ["", '{"a":{}}']) {
     driver.perform({ kind: "retry", run: 2, node: 3, jobId: b, parents }, flowOf());
   }
+  await new Promise((resolve) => setTimeout(resolve));
   const onBehalfOf = { maker: flowActorId("f"), makerSinceMs: NOW_MS - 1_000 };
   assert.deepEqual(sentToJobs, [
     [a, { kind: "cancel", onBehalfOf }],

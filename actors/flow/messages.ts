@@ -2,6 +2,7 @@
  * Messages: a flow's messages, replies and effects.
  * @module
  */
+import type { JobMessage } from "../job/messages.ts";
 import type { ActorId } from "../../runtime/ids.ts";
 import type { PassedPriority } from "../job/passed_priority.ts";
 import type { Place } from "../job/state.ts";
@@ -187,3 +188,9 @@ export interface ParentQuery {
   /** How it ended; null: to be read. */
   readonly end: NodeEnd | null;
 }
+
+/** What a flow sends a job to run it again. */
+export type FlowRetry = Extract<JobMessage, { kind: "retry" }>;
+
+/** `done`: the job service has dealt with the job. `left`: the flow is to send it that message. Undefined: it asks again later. */
+export type FlowRetryOutcome = "done" | "left" | undefined;

@@ -16,6 +16,7 @@ import type { JobAmendment, JobChanges } from "../../actors/job/spec.ts";
 import { type JobStateName, LOG_STREAM } from "../../actors/job/state.ts";
 import { isChildId } from "../../actors/job/submitting/child_ids.ts";
 import { earlyRetry } from "../../actors/job/commands/early_retry.ts";
+import type { FlowDriverOptions } from "../../actors/flow/flow_driver.ts";
 import { ownJob } from "../../actors/job/ownership.ts";
 import { decodeQueue, draftOfQueue, QUEUE_KIND, queueId } from "../../actors/queue/behaviour.ts";
 import {
@@ -97,6 +98,7 @@ import { jobOfUniqueKey } from "./submit/shared_key.ts";
 import { unlessHeld } from "./submit/held_queue.ts";
 import { keyWithin } from "./submit/unique_ids.ts";
 import { rerunJob, RERUNS_IN_FLIGHT_MAX } from "./rerun/rerun.ts";
+import { repairForFlow } from "./in_flow/repair.ts";
 import { RetryWarnings } from "./retry_warnings.ts";
 import { refusalOfChild, refusalOfStanding, Standings } from "./standing.ts";
 import { prepareAmendment } from "./amendment.ts";
@@ -121,6 +123,8 @@ export interface JobServiceDeps extends SubmissionDeps {
   readonly missing: () => NonNullable<RecordContext["explainMissingHandler"]>;
   /** Gets the function that finishes stored follow-ups (job.FU1). */
   readonly followUpWith: (finish: (followUp: FollowUp) => Promise<void>) => void;
+  /** Takes what a flow asks before it retries one of its jobs. */
+  readonly repairForFlowsWith: (repair: FlowDriverOptions["repair"]) => void;
   /** Hears of submissions that begin now, and returns what hears of each one's result. Neither may throw. */
   readonly submitting?: (() => (result: SubmitOutcome | Error) => void) | undefined;
   /** Hears of each read of a job that the readers of its stream wait for. */
@@ -154,6 +158,8 @@ class Jobs implements JobService {
       retry: ({ id, job }, terms) => this.#retry(id, terms, orderOf(job)),
     });
     deps.followUpWith((followUp) => this.#goingOn.finish(followUp));
+    const goingOn = this.#goingOn;
+    deps.repairForFlowsWith((id, retry) => repairForFlow({ system, clock, goingOn }, id, retry));
   }
 
   get feed() {
@@ -328,7 +334,8 @@ class Jobs implements JobService {
     const refusal = await refusalOfChild(this.#system, id, terms);
     if (refusal !== undefined) return refusal;
     const { fromStep, atMs, followUp } = terms;
-    const renewed = await readNewParents(this.#system, id, options);
+    const { parents } = terms;
+    const renewed = parents ? { parents } : await readNewParents(this.#system, id, options);
     const mayKeepKeys = () => this.#deps.versions.allows("keptKeys");
     if (fromStep !== undefined) {
       const unmet = await this.#repairKeptCalls(id, terms);

@@ -115,6 +115,8 @@ export interface RetryOptions extends RequestedBy {
   readonly acceptChange?: boolean;
   /** Instead of the three above; waiting and completed jobs too. */
   readonly fromStep?: RerunWish;
+  /** From its flow, for a rerun: the results of its parents from now on. */
+  readonly parents?: string;
   /** Its flow goes on even after a compensation, and the retry is refused if it can't. */
   readonly resumesFlow?: boolean;
   /** The only handlers that the caller may run by that. */

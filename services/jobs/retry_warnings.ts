@@ -8,7 +8,7 @@ import { ownJob } from "../../actors/job/ownership.ts";
 import type { JobState } from "../../actors/job/state.ts";
 import { fanOutOfItem, itemIndexOf } from "../../actors/job/submitting/child_ids.ts";
 import { owesSignals, unreadByKey } from "../../actors/job/waits/key_signal_state.ts";
-import { FROM_START_RISK, whyNoRetry } from "../../actors/job/waits/undo.ts";
+import { whyNoRetry } from "../../actors/job/waits/undo.ts";
 import { type ActorId, actorId } from "../../runtime/ids.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { hasFailed, type Subject } from "./going_on/fan_out.ts";
@@ -61,7 +61,7 @@ export class RetryWarnings {
     ];
   }
 
-  /** `retried` has failed for this child. After its undos, the child can't be repaired by itself. */
+  /** `retried` has failed for this child. */
   async #ofChild({ id, job }: Subject, retried: JobState): Promise<string[]> {
     if (!this.terms.fromStep) return await this.#asParent(id, job, true);
     if (retried.state !== "failed" || retried.waits?.undos === undefined) return [];
@@ -71,8 +71,8 @@ export class RetryWarnings {
       `this rerun keeps a failed child job ${
         JSON.stringify(job.spec.name)
       }, whose undos or failed ` +
-      "items a retry doesn't get past. If the job fails for it again, rerun it from a step before " +
-      `that call, or use fromStart: true, which ${FROM_START_RISK}`,
+      "items a retry doesn't get past. If the job fails for it again, first rerun that child from " +
+      "its undone step or its fan-out, or complete it, and then repeat this rerun",
     ];
   }
 

@@ -23,6 +23,7 @@ export const PLAIN_JOBS = {
   ...PLAIN_SUBMISSIONS,
   declaredRetry: () => undefined,
   followUpWith: () => {},
+  repairForFlowsWith: () => {},
   missing: () => () => null,
   versions: OPEN_GATE,
   waitCauses: { here: () => ({ kind: "slot" }), elsewhere: () => Promise.resolve(new Map()) },

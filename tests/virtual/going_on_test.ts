@@ -301,25 +301,157 @@ Deno.test("a rerun doesn't repair the fan-out of a child that it discards", asyn
   assert.deepEqual([ran, await state()], ["book,load X,send X,middle,main", "completed"]);
 });
 
-Deno.test("a rerun after undos names the way on if it keeps a child that no retry can finish", async () => {
-  const middles: Body[] = [
+/** No retry finishes these, each with the options of the rerun that does, and what that runs. */
+const STUCK: [middle: Body, rerun: string, ran: string][] = [
+  [
     async (ctx, step) => {
       const { failed } = await ctx.callEach("leaf", ["X"]);
       await step("report");
       if (failed > 0) await fail();
     },
+    "--from-step leaf --only-failed",
+    "send X,report,middle",
+  ],
+  [
     async (ctx, step) => {
       await step("reserve", "undo");
       await step("pay");
       await ctx.call("leaf", "X");
     },
-  ];
-  for (const middle of middles) {
-    const { orrery, state } = await family(besideBooking, middle);
+    "--from-step reserve",
+    "reserve,pay,load X,send X,middle",
+  ],
+];
+
+Deno.test("a child that a rerun after undos keeps can be rerun first, if no retry can finish it", async () => {
+  for (const [middle, rerun, ran] of STUCK) {
+    const { client, orrery, state, keys } = await family(besideBooking, middle);
     const { err } = await orrery("retry main --from-step book");
-    assert.match(err, /keeps a failed child.*"middle".*fromStart.*take back/);
+    assert.match(err, /keeps a failed child.*"middle".*first rerun that child/);
     assert.equal(await state(), "failed");
-    await orrery("retry main --from-start");
+
+    const { id } = (await client.jobs({ name: "middle" })).jobs[0]!;
+    assert.match((await orrery(`retry ${id}`)).err, /main has undone.*fromStep: "book"/);
+    const repair = await orrery(`retry ${id} ${rerun}`);
+    assert.deepEqual([repair.code, repair.ran, await state()], [0, ran, "failed"]);
+    assert.match(repair.err, /doesn't go on by itself/);
+    assert.equal((await orrery("retry main --from-step book")).ran, "book,main");
+    assert.deepEqual([await state(), keys.count("send X")], ["completed", 1]);
+  }
+});
+
+Deno.test("such a child can be completed, also by the job that has failed it", async () => {
+  const paying: Body = async (ctx, step) => {
+    await step("pay");
+    await ctx.call("leaf", "X");
+  };
+  for (const [name, ran] of [["middle", ""], ["leaf", "middle"]] as const) {
+    const { client, orrery, state } = await family(besideBooking, paying);
+    const { id } = (await client.jobs({ name })).jobs[0]!;
+    const completion = await orrery(`complete ${id} --result 1`);
+    assert.deepEqual([completion.code, completion.ran], [0, ran]);
+    assert.equal((await orrery("retry main --from-step book")).ran, "book,main");
     assert.equal(await state(), "completed");
   }
+});
+
+Deno.test("so can one that its parent's end has cancelled be rerun", async () => {
+  const { client, orrery, state } = await family(
+    (ctx, step) => {
+      const late = () => ctx.call("leaf", "X", { delay: 100 });
+      return Promise.all([ctx.call("middle"), late(), step("book", "undo")]);
+    },
+    async (ctx, step) => {
+      await step("reserve", "undo");
+      await step("pay");
+      await ctx.sleep("10s");
+    },
+  );
+  const { id } = (await client.jobs({ name: "middle", state: "cancelled" })).jobs[0]!;
+  assert.equal((await orrery(`retry ${id} --from-step reserve`)).ran, "reserve,pay,middle");
+  assert.equal(
+    (await orrery("retry main --from-step book")).ran.split(",").sort().join(),
+    "book,main,send X",
+  );
+  assert.equal(await state(), "completed");
+});
+
+Deno.test("a child that its parent would call anew after undos is neither rerun nor completed", async () => {
+  const afterBooking: Body = async (ctx, step) => {
+    await step("book", "undo");
+    await ctx.call("middle");
+  };
+  const cases = [[afterBooking, STUCK[0]![0]], [besideBooking, fail]] as const;
+  for (const [main, middle] of cases) {
+    const { client, orrery } = await family(main, middle);
+    const { id } = (await client.jobs({ name: "middle" })).jobs[0]!;
+    for (const line of [`retry ${id} --from-start`, `complete ${id} --result 1`]) {
+      const { code, err, ran } = await orrery(line);
+      assert.deepEqual([code, ran], [1, ""]);
+      assert.match(err, /has undone steps that it may be built on/);
+    }
+  }
+});
+
+for (const [shape, main] of Object.entries({ "its job": fanOut("aX"), "a child": callMiddle })) {
+  Deno.test(`the retry of a flow repairs the fan-out of ${shape}`, async () => {
+    const { client, orrery, keys } = await family(main, fanOut("aX"), { inFlow: true });
+    const { ran } = await orrery("flow retry f");
+    assert.equal(ran, main === callMiddle ? "send X,middle,main,next" : "send X,main,next");
+    assert.deepEqual([(await client.flows.get("f")).state, keys.count("send X")], ["completed", 1]);
+  });
+}
+
+Deno.test("a flow repairs a job's fan-out after the jobs before it, and gives it their new results", async () => {
+  for (const command of ["flow retry f", "retry f/first"]) {
+    let isDown = true;
+    const { client, pass, done, orrery } = rerunNode({}, ({ step }) => ({
+      async first(ctx) {
+        if (isDown) await fail();
+        await ctx.sleep("10s");
+        return await step(ctx, "first");
+      },
+      async main(ctx) {
+        await fanOut("X")(ctx, () => {});
+        return ctx.parents;
+      },
+      leaf: (ctx) => step(ctx, "send", { work: () => isDown && fail() }),
+    }));
+    const dependsOn = [{ key: "first", onFailure: "ignore" }] as const;
+    const jobs = [{ job: { name: "first" } }, { job: { name: "main" }, dependsOn }];
+    await client.flows.submit({ id: "f", jobs });
+    await pass("1s");
+    [isDown, done.length] = [false, 0];
+    await orrery(command);
+    await pass("1m");
+    assert.deepEqual([done, (await client.flows.get("f")).state], [["first", "send"], "completed"]);
+    assert.match(JSON.stringify(await client.job("f/main").result()), /"first 1"/);
+  }
+});
+
+Deno.test("the retry of a flow doesn't run a job past its own compensation", async () => {
+  const { client, orrery } = await family(
+    async (ctx, step) => {
+      await step("book");
+      await ctx.call("leaf", "X").catch(async (error) => {
+        await step("unbook");
+        throw error;
+      });
+    },
+    callLeaf,
+    { inFlow: true },
+  );
+  const { ran } = await orrery("flow retry f");
+  assert.deepEqual([ran, (await client.flows.get("f")).state], ["", "failed"]);
+  const { lines } = await client.job("f/main").logs();
+  assert.match(lines.at(-1)!.text, /the retry of its flow doesn't run this job.*"unbook"/);
+});
+
+Deno.test("a rerun after undos repairs a fan-out that ran beside the undone step", async () => {
+  const { orrery, state, keys } = await family((ctx, step) =>
+    Promise.all([fanOut("aX")(ctx, step), step("book", "undo")])
+  );
+  const { ran } = await orrery("retry main --from-step book");
+  assert.deepEqual(ran.split(",").sort(), ["book", "main", "send X"]);
+  assert.deepEqual([await state(), keys.count("send X")], ["completed", 1]);
 });

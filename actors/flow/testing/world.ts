@@ -233,6 +233,7 @@ export class FlowWorld {
     const alive = () => life === this.#life;
     const send = (pending: PendingMessage) => alive() && this.messages.push(pending);
     return new FlowDriver({
+      repair: () => Promise.resolve("left"),
       ...PLAIN_DRIVER,
       clock: this.clock,
       read: (ids) => {

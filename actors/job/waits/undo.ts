@@ -173,9 +173,8 @@ export function whyNoRetry(waits: JobWaits | undefined): string | null {
     } may belong to a step that was undone, ` +
       `but a retry would not run it again. A retry with fromStart: true ${FROM_START_RISK}`;
   }
-  const first = undos.find(({ superseded }) => !superseded) ?? undos[0]!;
-  const rerun = `retry it with fromStep: ${JSON.stringify(first.name)}` +
-    (first.turn > 1 ? ` and fromTurn: ${first.turn}` : "");
+  const first = firstUndoOf(undos);
+  const rerun = `retry it with ${rerunOptionsOf(first)}`;
   const kept = undone?.kept ?? keptChild ?? open.find(hasDoneWork)?.name;
   if (kept !== undefined) {
     return `${titleOf(first)} was undone, but ${JSON.stringify(kept)} came after it and was not, ` +
@@ -190,6 +189,15 @@ export function whyNoRetry(waits: JobWaits | undefined): string | null {
     ? "an earlier version has undone its steps, and has not noted the idempotency keys of its " +
       `failed child jobs: ${rerun}, which keeps those`
     : null;
+}
+
+/** That of the step or call from which a rerun does all undone work again. */
+export function firstUndoOf(undos: readonly StepUndo[]): StepUndo {
+  return undos.find(({ superseded }) => !superseded) ?? undos[0]!;
+}
+
+export function rerunOptionsOf({ name, turn }: StepUse): string {
+  return `fromStep: ${JSON.stringify(name)}` + (turn > 1 ? ` and fromTurn: ${turn}` : "");
 }
 
 function hasUnfinishedCalls(waits: JobWaits): boolean {

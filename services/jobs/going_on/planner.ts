@@ -29,7 +29,7 @@ import { readEach } from "../read_each.ts";
 import type { RetryOptions, Unmet } from "../requests.ts";
 import { readRerun } from "../rerun/rerun.ts";
 import { Standings } from "../standing.ts";
-import { refusalOfUndoneChild } from "../undone_child.ts";
+import { refusalOfUndoneChild, Undoers } from "../undone_child.ts";
 import { uniqueKeyForecast } from "../unique_retry.ts";
 import { type Compensation, readCompensation, refusalOfCompensation } from "./compensations.ts";
 import { type FanOutRepair, hasFailed, readFanOutRepair, type Subject } from "./fan_out.ts";
@@ -85,6 +85,8 @@ export const PLAN_WARNINGS = {
     "an ancestor that has failed for this job stays failed, because the key may not run it",
   compensation: "an ancestor has failed for this job and then begun other work, which may be a " +
     "compensation, so it doesn't go on by itself. Retry that ancestor, which names the ways past it",
+  undone: "an ancestor has undone steps that ran beside this job, so it doesn't go on by itself. " +
+    "When this job has completed, rerun that ancestor from its first undone step",
 } as const;
 
 /** For the jobs of one request, or one page of it: relatives share what is read. Its methods reject with `Fault`. */
@@ -93,13 +95,16 @@ export class Planner {
   readonly #below = new Map<ActorId, Promise<FanOuts>>();
   readonly #compensations = new Map<ActorId, Promise<Compensation | undefined>>();
   readonly #compensationsFrom = new Map<ActorId, Promise<Compensation | undefined>>();
+  readonly #undoers: Undoers;
   readonly #refusals = new Map<ActorId, Promise<Unmet | undefined>>();
 
   constructor(
     private readonly system: System,
     private readonly terms: RetryOptions & { readonly nowMs: number },
     private readonly standings = new Standings(system),
-  ) {}
+  ) {
+    this.#undoers = new Undoers(system, terms.nowMs);
+  }
 
   /** For a retry with the planner's terms. */
   async of(subject: Subject): Promise<Plan | Unmet> {
@@ -140,6 +145,8 @@ export class Planner {
   }
 
   async #ofRetry(subject: Subject): Promise<Plan | Unmet> {
+    const [undoer] = await this.#undoers.of(subject);
+    if (undoer !== undefined) return refusalOfUndoneChild(subject, undoer);
     const { ancestors, top, compensation, ...line } = await this.#lineOf(subject);
     const path = [subject, ...ancestors];
     const refusal = await this.#refusalOf(subject, top);
@@ -175,7 +182,11 @@ export class Planner {
 
   /** For a repair that changes the job itself. A compensation only keeps that ancestor from going on. */
   async ofChange(subject: Subject): Promise<Plan | Unmet> {
-    const { ancestors, top, compensation, ...line } = await this.#lineOf(subject);
+    const undoers = await this.#undoers.of(subject);
+    const undoer = undoers.find(({ keepsChild }) => !keepsChild);
+    if (undoer !== undefined) return refusalOfUndoneChild(subject, undoer);
+    const keeper = undoers.at(-1)?.id;
+    const { ancestors, top, compensation, ...line } = await this.#lineOf(subject, keeper);
     const refusal = await this.#refusalOf(subject, top);
     if (refusal !== undefined) return refusal;
     const plan = planOf([subject, ...ancestors], line);
@@ -184,24 +195,30 @@ export class Planner {
       stops: ancestors.map((one, at) => stopOf(one, ancestors.length - 1 - at)),
       repaired: new Set(),
       unrepaired: [],
-      warnings: [...plan.warnings, ...compensation ? [PLAN_WARNINGS.compensation] : []],
+      warnings: [
+        ...plan.warnings,
+        ...compensation ? [PLAN_WARNINGS.compensation] : [],
+        ...keeper ? [PLAN_WARNINGS.undone] : [],
+      ],
     };
   }
 
-  async #lineOf(subject: Subject): Promise<Line> {
+  /** It ends below the ancestor `end`. */
+  async #lineOf(subject: Subject, end?: ActorId): Promise<Line> {
     const { onBehalfOf = {}, allowedHandlers } = this.terms;
     const all: Subject[] = [];
     const isAllowed = ({ job }: Subject) =>
       (allowedHandlers?.includes(job.spec.name) ?? true) && isOwn(job, onBehalfOf);
-    const line = (end: Pick<Line, "compensation" | "isUnderWay"> = {}): Line => {
+    const line = (why: Pick<Line, "compensation" | "isUnderWay"> = {}): Line => {
       const cut = all.findIndex((one) => !isAllowed(one));
       const isForbidden = cut >= 0;
       const ancestors = isForbidden ? all.slice(0, cut) : all;
-      return { ...end, ancestors, top: all.at(-1), isForbidden };
+      return { ...why, ancestors, top: all.at(-1), isForbidden };
     };
     for (let child = subject;; child = all.at(-1)!) {
       const { standing, parent, isUnderWay } = await this.standings.of(child.id, child.job);
       if (standing !== "cause" || !hasFailed(parent!.job)) return line({ isUnderWay });
+      if (parent!.id === end) return line();
       const base = fanOutOfItem(child.id);
       if (base !== undefined && (await this.#repairOf(parent!))?.base !== base) return line();
       const compensation = await this.#compensationOf(parent!);
@@ -240,8 +257,7 @@ export class Planner {
 
   /** What would keep the topmost ancestor from its retry. */
   async #refusalOf(subject: Subject, top: Subject | undefined): Promise<Unmet | undefined> {
-    const undone = await refusalOfUndoneChild(this.system, subject.id, this.terms);
-    if (undone !== undefined || top === undefined) return undone;
+    if (top === undefined) return undefined;
     const refusal = await this.#refusals.getOrInsertComputed(top.id, () => this.#ownRefusalOf(top));
     if (refusal?.kind !== "refused") return refusal;
     const { why, general = why } = refusal;

@@ -6,7 +6,7 @@
  * Not here: the job's own part (actors/job/commands/rerun.ts).
  * @module
  */
-import { waitId } from "../../../actors/job/attempt/waits.ts";
+import { isMarker, waitId } from "../../../actors/job/attempt/waits.ts";
 import { decodeJob, JOB_KIND } from "../../../actors/job/codec.ts";
 import { earlyRerun, type EarlyRetryTerms } from "../../../actors/job/commands/early_retry.ts";
 import type { AwaitedParents, FollowUp, JobMessage } from "../../../actors/job/messages.ts";
@@ -14,6 +14,7 @@ import { isOwn, ownJob } from "../../../actors/job/ownership.ts";
 import type { JobState } from "../../../actors/job/state.ts";
 import { readKeptCalls } from "../../../actors/job/waits/kept_keys_driver.ts";
 import { attachedChildrenOf } from "../../../actors/job/waits/outbox.ts";
+import { causesOf } from "../../../actors/job/waits/failed_calls.ts";
 import { isUndoing, type JobWaits, NO_WAITS } from "../../../actors/job/waits/state.ts";
 import { whyUndoInDoubt } from "../../../actors/job/waits/undo.ts";
 import type { ActorId } from "../../../runtime/ids.ts";
@@ -28,7 +29,7 @@ import { retakeUniqueKey } from "../unique_retry.ts";
 import { type Cut, cutOf } from "./cut.ts";
 import { readEarlierJobs } from "./earlier_jobs.ts";
 import { type Effect, effectsOf } from "./effects.ts";
-import { entriesOf } from "./entries.ts";
+import { entriesOf, type Entry, follows } from "./entries.ts";
 import { type PlannedRepair, readFailedFanOuts, readRepair, repairableOf } from "./failed_items.ts";
 import { failuresOf } from "./failures.ts";
 import { Journal, type Outline, pagesOf } from "./journal.ts";
@@ -172,9 +173,11 @@ export async function readRerun(
     checkPeriod(job, outline, wish);
     checkNotRunning(job);
     const entries = entriesOf(job, outline);
-    const failed = await readFailedFanOuts(journal, onlyFailed ? outline : []);
+    const repairsKept = job.state === "failed" && job.waits?.undos !== undefined &&
+      causesOf(job).length === 0;
+    const failed = await readFailedFanOuts(journal, onlyFailed || repairsKept ? outline : []);
     const failures = onlyFailed ? failuresOf(job, outline).keys() : [];
-    const cut = cutOf(job, entries, { ...wish, failed: [...failed.keys(), ...failures] });
+    let cut = cutOf(job, entries, { ...wish, failed: [...failed.keys(), ...failures] });
     checkUndos(job);
     if (job.finishedAtMs === null) await checkChildren(system, job.waits ?? NO_WAITS, cut);
     const lines = await withNeeded(journal, outline, cut);
@@ -187,6 +190,13 @@ export async function readRerun(
     const repairs = new Map<string, PlannedRepair>();
     for (const { id } of onlyFailed ? repairableOf(entries, cut, wish) : []) {
       repairs.set(id, await readRepair(system, { ...subject, nowMs }, failed.get(id)!));
+    }
+    // No rerun can begin at a fan-out that ran beside an undone step, so this one repairs it as a plain retry would.
+    for (const { id } of repairsKept ? lastFanOutsOf(entries, cut, failed) : []) {
+      const repair = await readRepair(system, { ...subject, nowMs }, failed.get(id)!);
+      if (repair.items.has("recreated-item")) continue;
+      repairs.set(id, repair);
+      cut = { ...cut, kept: cut.kept.difference(new Set([id])) };
     }
     const keptCalls = await readKeptCalls(
       {
@@ -219,6 +229,18 @@ export async function readRerun(
     if (error instanceof Obstacle) return error.refusal(job.state);
     throw error;
   }
+}
+
+/** The fan-outs with failed items that stay, and after whose end the job has begun nothing. */
+function lastFanOutsOf(
+  entries: readonly Entry[],
+  { kept }: Cut,
+  failed: ReadonlyMap<string, unknown>,
+): Entry[] {
+  const own = entries.filter(({ name }) => !isMarker(name));
+  return own.filter((last) =>
+    failed.has(last.id) && kept.has(last.id) && !own.some((one) => follows(one, last))
+  );
 }
 
 function checkEarlierReruns(
