@@ -530,7 +530,7 @@ export class Attempt implements StepHost, CheckpointHost {
     if (rerun.length > 0) outcome = { ...outcome, rerun };
     if (!mayRetry && outcome.kind === "error" && outcome.retryable) {
       const message = cut(
-        outcome.error.message + (note ? " (not retried: see the job's log)" : ""),
+        outcome.error.message + (note ?? staying ? " (not retried: see the job's log)" : ""),
       );
       outcome = { ...outcome, retryable: false, error: { ...outcome.error, message } };
     }

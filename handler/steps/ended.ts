@@ -29,6 +29,15 @@ export function endedBefore(step: string, cause: unknown): Error {
   return new AttemptEndedError(message, { cause });
 }
 
+/** For a step that may be the fallback of one that the next attempt runs again. */
+export function afterLostError(step: string): Error {
+  return new AttemptEndedError(
+    `the step ${
+      JSON.stringify(step)
+    } can't run after a step's error, because the attempt is ending`,
+  );
+}
+
 /** The functions that reject promises at an end. */
 type Waiting = Set<() => void>;
 

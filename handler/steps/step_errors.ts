@@ -5,12 +5,15 @@
  * done. One that fails the attempt must not, or no retry could succeed. An error can be both, after `catch` or
  * `finally`. These look alike from here, and the block may have undone earlier steps, which a retry passes over. So
  * the job is not retried. What other items do builds on no error (items.ts).
+ *
+ * A fallback that has failed may have had its effect, so the step before it must not succeed later. That error stays even
+ * if it fails the attempt, unless the fallback may be the next step of another branch.
  * @module
  */
 import { type StepTry, waitId, type WaitKey } from "../../actors/job/attempt/waits.ts";
 import type { Rerun } from "../../actors/job/attempt/attempt.ts";
 import { read } from "../attempt/error_report.ts";
-import { JSON } from "../attempt/primordials.ts";
+import { JSON, Map } from "../attempt/primordials.ts";
 import { type ItemError, Items, type ItemUse } from "./items.ts";
 import type { Listeners } from "../waits/watched.ts";
 
@@ -32,8 +35,12 @@ interface Tracked {
   readonly step: ThrownStep;
   /** The first step that has completed, or child that was called, since the handler got the error. */
   reaction?: string;
-  /** The steps that have begun since, and are running or have failed half done. */
-  running: number;
+  /** The steps that have begun since, and are running or have failed. */
+  unfinished: number;
+  /** A step or wait beside it has completed since, so what begins now may be that one's sequel. */
+  hasRival?: true;
+  /** A step or child that began before that has failed, or was given up. */
+  hasFailedFallback?: true;
   /** It has waited since. */
   hasWaited?: true;
   /** The ids of the unnamed sleeps since. If the step succeeds in a retry, other sleeps get their turns. */
@@ -41,17 +48,16 @@ interface Tracked {
   /** A later use of its name has completed. */
   isSuperseded?: true;
   readonly item: ItemError | undefined;
-  /** The steps and waits of other items since, but for steps that have failed. */
+  /** The steps and waits of other items since. */
   others: number;
   /** The first of them that would have built on it, had it not run in a branch. */
   inBranch?: string;
 }
 
-/** `half done`: it has failed, and its next try may skip a part. */
-type StepEnd = "completed" | "failed" | "half done";
+export type End = "completed" | "failed";
 
 export interface StepUnderWay extends Pick<ThrownStep, "item"> {
-  readonly ended: (how: StepEnd) => void;
+  readonly ended: (how: End) => void;
 }
 
 /** What the end of an attempt means for its steps. */
@@ -60,7 +66,7 @@ export interface RerunDecision {
   readonly mayRetry: boolean;
   /** A line for the job's log. */
   readonly note: string | undefined;
-  /** The last failed step that no retry runs again, if the handler has thrown an error of its own. */
+  /** A failed step that no retry runs again, although the job may have failed for it. */
   readonly staying?: string | undefined;
 }
 
@@ -70,6 +76,8 @@ const ERRORS_MAX = 2_000;
 export class StepErrors {
   readonly #tracked: Tracked[] = [];
   readonly #items = new Items();
+  /** The running steps that have followed an error, by the listeners of their promises. */
+  readonly #fallbacks = new Map<Listeners, readonly Tracked[]>();
   #isClosed = false;
 
   /** Tells whether `thrown` is, or comes from, the last error of a step with retries of its own. */
@@ -86,25 +94,29 @@ export class StepErrors {
 
   add(step: ThrownStep): void {
     const item = step.item && this.#items.errorOf(step.item);
-    this.#tracked.push({ step, running: 0, sleeps: [], item, others: 0 });
+    this.#tracked.push({ step, unfinished: 0, sleeps: [], item, others: 0 });
   }
 
   /** The handler has thrown. Steps that end from now on build on nothing. */
   close(): void {
     this.#isClosed = true;
+    this.#fallbacks.forEach((errors, { hasLostRace }) => {
+      if (hasLostRace) { for (const one of errors) one.hasFailedFallback = true; }
+    });
   }
 
   stepBegins(name: string, listeners: Listeners): StepUnderWay {
     const item = this.#items.begin({ kind: "step", name }, listeners);
     const [received, others] = this.#received(item);
-    for (const one of received) one.running++;
-    const ended = (how: StepEnd) => {
+    const noteEnd = this.#follow(received, listeners);
+    for (const one of received) one.unfinished++;
+    const ended = (how: End) => {
       this.#items.end(item);
-      if (how === "half done" || this.#isClosed) return;
-      for (const one of received) one.running--;
-      if (how === "failed") return others.forEach((one) => one.others--);
+      noteEnd(how);
+      if (how === "failed" || this.#isClosed) return;
       this.#noteBranch(others, name, item);
       for (const one of received) {
+        one.unfinished--;
         one.reaction ??= name;
         if (one.step.use[0] === name) one.isSuperseded = true;
       }
@@ -113,7 +125,7 @@ export class StepErrors {
   }
 
   /** Returns the function to call at its end. */
-  waitBegins(wait: WaitKey, listeners: Listeners): () => void {
+  waitBegins(wait: WaitKey, listeners: Listeners): (how: End) => void {
     const { kind, name } = wait;
     const item = this.#items.begin(wait, listeners);
     const [received, others] = this.#received(item);
@@ -123,7 +135,11 @@ export class StepErrors {
       if (kind === "call" || kind === "each") one.reaction ??= name;
       else if (kind === "sleep" && name === "sleep") one.sleeps.push(waitId(wait));
     }
-    return () => this.#items.end(item);
+    const noteEnd = this.#follow(kind === "call" ? received : [], listeners);
+    return (how) => {
+      this.#items.end(item);
+      noteEnd(how);
+    };
   }
 
   /** The handler has ended with `thrown`. `isEarly`: after that step, an earlier attempt came further. */
@@ -136,28 +152,45 @@ export class StepErrors {
     if (strayed !== undefined) return { rerun: [], mayRetry: false, note: strayedNote(strayed) };
     // What built on a stored error may come later in this attempt, or be skipped by a checkpoint.
     const keepsStored = !escaped.some(({ step }) => step.stored === "replayed");
-    const isFollowed = ({ step, running }: Tracked) =>
-      running > 0 || keepsStored && step.stored === "replayed";
+    const isFollowed = ({ step, unfinished }: Tracked) =>
+      unfinished > 0 || keepsStored && step.stored === "replayed";
     // The items of a loop fail together, but one that has replaced another, like a second provider, has built on it.
     const hasItemsFailed = escaped.every(({ item }) => item !== undefined);
     const first = this.#tracked.findIndex(hasEscaped);
     const isReplaced = ({ others, item }: Tracked, at: number) =>
       others > 0 && !(first >= 0 && first < at) && !(item?.isInBranch && hasItemsFailed);
     const rerun = this.#tracked.filter((one, at) =>
-      hasEscaped(one) || !isBuiltOn(one) && !isFollowed(one) && !isReplaced(one, at)
+      !(one.hasFailedFallback && one.step.stored !== "no") &&
+      (hasEscaped(one) || !isBuiltOn(one) && !isFollowed(one) && !isReplaced(one, at))
     );
     const unsafe = rerun.find(isBuiltOn);
-    const mayRetry = unsafe === undefined && !escaped.some(({ step }) => step.isSpent);
+    const kept = this.#tracked.filter((one) => one.step.stored !== "no" && !rerun.includes(one));
+    const isInVain = escaped.length > 0 && rerun.length === 0;
+    const mayRetry = unsafe === undefined && !isInVain && !escaped.some(({ step }) => step.isSpent);
     const besideOthers = mayRetry ? escaped.find(({ inBranch }) => inBranch) : undefined;
-    const staying = this.#tracked.findLast((one) => !one.isSuperseded && !rerun.includes(one));
+    const staying = kept.find((one) => hasEscaped(one) || escaped.length > 0 && !isBuiltOn(one)) ??
+      kept.findLast((one) => escaped.length === 0 && !one.isSuperseded);
     return {
-      staying: escaped.length === 0 ? staying?.step.use[0] : undefined,
+      staying: staying?.step.use[0],
       rerun: [
         ...rerun.filter(({ step }) => step.stored !== "no").map(({ step }) => step.use),
         ...new Set(rerun.flatMap(({ sleeps }) => sleeps)),
       ],
       mayRetry,
       note: unsafe ? unsafeNote(unsafe) : besideOthers && otherItemNote(besideOthers),
+    };
+  }
+
+  /** A step or wait begins, which may be a fallback for `received`. Returns the function to call at its end. */
+  #follow(received: readonly Tracked[], listeners: Listeners): (how: End) => void {
+    const before = this.#tracked.length;
+    const errors = received.filter(({ hasRival }) => !hasRival);
+    if (errors.length > 0) this.#fallbacks.set(listeners, errors);
+    return (how) => {
+      this.#fallbacks.delete(listeners);
+      if (this.#isClosed) return;
+      if (how === "failed") { for (const one of errors) one.hasFailedFallback = true; }
+      else for (const one of this.#tracked.slice(before)) one.hasRival = true;
     };
   }
 

@@ -6,6 +6,7 @@
  */
 import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
 import type { StepEffects } from "../../actors/job/attempt/attempt.ts";
+import { POSTPONED_NAME } from "../../actors/job/attempt/postponement.ts";
 import { isMarker } from "../../actors/job/attempt/waits.ts";
 import { decideRetry } from "../../actors/job/backoff.ts";
 import { read } from "../attempt/error_report.ts";
@@ -18,7 +19,7 @@ import { storedReportOf } from "./error_copies.ts";
 import { StepRefusedError, type StepRetry } from "./options.ts";
 import type { StepParts } from "./parts.ts";
 import type { StepScope } from "./scope.ts";
-import type { ThrownStep } from "./step_errors.ts";
+import { errorsIn, type ThrownStep } from "./step_errors.ts";
 import type { StepHistory } from "./step_history.ts";
 
 /** A step outside of others that has thrown, and is not stored. */
@@ -49,6 +50,13 @@ export class StepWriter {
 
   get hasErrorsToStore(): boolean {
     return this.#unstored.length > 0 && !this.#deliveries.isClosed;
+  }
+
+  /** Tells whether a step has really failed, whose error the attempt's end keeps from being stored. */
+  get losesError(): boolean {
+    const isPostponement = (error: unknown) => read(error, "name") === POSTPONED_NAME;
+    return this.hasErrorsToStore && this.#parts.host.isEnding() &&
+      this.#unstored.some(({ thrown }) => ![...errorsIn(thrown.error)].some(isPostponement));
   }
 
   /** It is stored if the handler goes on. */

@@ -42,7 +42,7 @@ import {
 } from "../replay/mismatches.ts";
 import { DeliveryQueue } from "../waits/delivery_queue.ts";
 import { Listeners, never, Watched } from "../waits/watched.ts";
-import { endedBefore, Unwinding } from "./ended.ts";
+import { afterLostError, endedBefore, Unwinding } from "./ended.ts";
 import { copyOf } from "./error_copies.ts";
 import {
   isOver,
@@ -74,8 +74,6 @@ interface StepCall extends StepRules {
   readonly outer: StepScope | undefined;
   readonly listeners: Listeners;
   readonly order: CallOrder;
-  /** A try has failed, a part of which the next one may skip. */
-  isHalfDone?: boolean;
   item?: ThrownStep["item"];
 }
 
@@ -380,7 +378,7 @@ export class Steps {
       underWay?.ended("completed");
       return parseValue(text, this.#parts.bigint);
     } catch (error) {
-      underWay?.ended(call.isHalfDone ? "half done" : "failed");
+      underWay?.ended("failed");
       this.late.noteStepError(outer);
       if (outer === undefined) this.noteFailure(name);
       else for (const around of outer.withOuter) around.hasInnerError = true;
@@ -478,6 +476,7 @@ export class Steps {
     const { signal, host } = this.#parts;
     const { deliveries } = this;
     signal().throwIfAborted(); // (handler.C2)
+    if (scope.outer === undefined && this.writer.losesError) throw afterLostError(scope.name);
     this.writer.assertRoom();
     const { retry, undo, timeoutMs, listeners, item } = call;
     if (timeoutMs !== undefined) host.checkStepTimeout(scope.name, timeoutMs);
@@ -525,7 +524,6 @@ export class Steps {
       if (scope.emitted !== undefined) host.emitter.discard(scope);
       if (deliveries.isOver && result !== undefined) throw endedBefore(name, error);
       host.begun.failed(scope, error);
-      call.isHalfDone ||= scope.resumes || scope.inner.length > 0;
       const thrown = { use: [name, turn, tries] as const, error, listeners, item };
       if (retry !== undefined && !host.isEnding()) {
         const backoffMs = await this.writer.storeFailure(scope, error, {

@@ -34,6 +34,7 @@ import type { ReplayGuard, Work } from "../replay/guard.ts";
 import type { Warn } from "../replay/warnings.ts";
 import { otherTerms, type ReplayMismatchError, unseenRace } from "../replay/mismatches.ts";
 import type { Backoff } from "../steps/parts.ts";
+import type { End } from "../steps/step_errors.ts";
 import type { Steps } from "../steps/steps.ts";
 import { type SignalWait, TakenSignals } from "./taken_signals.ts";
 import { CallTurns } from "./call_turns.ts";
@@ -173,7 +174,7 @@ export class Waits {
     const value = new Promise<WaitOutcome>((resolve) => {
       settle = (outcome) =>
         this.#deliver(outcome, signalWait, () => {
-          ended?.();
+          ended?.(outcome.error === undefined ? "completed" : "failed");
           if (racer) this.#races!.deliver(racer, outcome);
           resolve(outcome);
         });
@@ -225,7 +226,7 @@ export class Waits {
    * Tells the other parts of the attempt that the handler begins a wait. That may close the attempt.
    * Returns the function to call at the wait's end.
    */
-  #announce(key: WaitKey, listeners: Listeners): (() => void) | undefined {
+  #announce(key: WaitKey, listeners: Listeners): ((how: End) => void) | undefined {
     const { deliveries, steps, guard, hold } = this.#parts;
     const broken = guard.reach(key);
     if (broken !== undefined) return void hold(broken);

@@ -4,12 +4,14 @@ import (
 	"context"
 	"reflect"
 	"runtime"
+	"strings"
 )
 
 // caller says where a step or a wait is called.
 type caller struct {
 	onHandler bool // on the handler's own goroutine
 	inStep    bool
+	goroutine string // which other one; only known outside of steps
 }
 
 var theHandler = caller{onHandler: true}
@@ -29,7 +31,17 @@ func callerIn(ctx context.Context) caller {
 		frame, more = frames.Next()
 		from.onHandler, from.inStep = from.onHandler || frame.Function == handler, from.inStep || frame.Function == step
 	}
+	if !from.onHandler && !from.inStep {
+		from.goroutine = goroutineID()
+	}
 	return from
+}
+
+// goroutineID takes it from the first line of a stack trace, such as "goroutine 7 [running]:".
+func goroutineID() string {
+	trace := make([]byte, 32)
+	id, _, _ := strings.Cut(string(trace[:runtime.Stack(trace, false)]), " [")
+	return id
 }
 
 func nameOfFunction(function any) string {

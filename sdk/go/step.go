@@ -132,6 +132,7 @@ type runningStep struct {
 
 	hasReadCheckpoint bool
 	hasInnerError     bool
+	wasCalled         bool // its function, in this attempt
 	hasSubmitted      bool // also if it has only repeated a kept call
 
 	isWorking   bool // it waits neither at the guard nor in a backoff
@@ -233,6 +234,7 @@ func (a *attempt) serveStep(step *runningStep, stored *storedStep) (string, erro
 		a.guard.noteStoredError(step.use())
 		a.noteFailure()
 		a.noteStatusAtError()
+		a.stepErrors.noteFailed(step.number, step.itemKey, step.from)
 		a.stepErrors.noteError(&failedStep{runningStep: step, err: err, isStored: true, isCopy: true})
 	}
 	return "", err
@@ -287,6 +289,7 @@ func (a *attempt) callOnce(ctx context.Context, step *runningStep) (string, erro
 	continues, postponed := asError[*continuation](err) != nil, asError[*postponement](err)
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	step.wasCalled = true
 	a.noteTryEnd(ctx, step, err, postponed)
 	switch {
 	case step.isAbandoned:

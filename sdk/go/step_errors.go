@@ -40,6 +40,8 @@ type failedStep struct {
 	waited             bool
 	isBuiltOn          bool  // a wait or a completed step has followed that isn't another item's
 	mayBeBuiltOn       bool  // likewise a step that was running when the handler returned, or has failed half done
+	hasFailedFallback  bool  // a step or child has failed that its own goroutine, or the handler's, has begun since
+	failedSequel       int   // the number of the first step that has followed it on another goroutine, and has failed
 	hasItemAfter       bool  // any of these has followed that is another item's
 	superseded         bool  // a later use of its name has completed
 	sleeps             []any // the ids of the unnamed sleeps since: if the step succeeds, other sleeps get their turns
@@ -62,6 +64,24 @@ func (e *stepErrors) noteError(f *failedStep) {
 	}
 	e.failed = append(e.failed, f)
 	e.hasItemFailed = e.hasItemFailed || f.itemKey != ""
+}
+
+// noteFailed takes a step or child that has failed or postponed the job, but may have had its effect.
+func (e *stepErrors) noteFailed(number int, key string, from caller) {
+	if from.inStep || e.hasReturned {
+		return
+	}
+	for _, f := range e.failed {
+		switch {
+		case number <= f.uses:
+		case e.items.isOtherItem(f, key, from):
+			f.hasItemAfter = true
+		case from.onHandler || from == f.from:
+			f.hasFailedFallback = true
+		default:
+			f.failedSequel = min(cmp.Or(f.failedSequel, number), number)
+		}
+	}
 }
 
 func (e *stepErrors) noteCompletion(step *runningStep) {
@@ -104,13 +124,14 @@ func (e *stepErrors) noteSequel(f *failedStep, key string, from caller, mark *bo
 	}
 }
 
-// noteWait is called when the handler starts or awaits a wait.
-func (e *stepErrors) noteWait(u use) {
-	e.noteUse(u, theHandler)
+// noteWait is called when the handler starts or awaits a wait. It returns the number of that use.
+func (e *stepErrors) noteWait(u use) int {
+	number := e.noteUse(u, theHandler)
 	for _, f := range e.failed {
 		e.noteSequel(f, u.key, theHandler, &f.isBuiltOn)
 		f.waited = true
 	}
+	return number
 }
 
 func (e *stepErrors) noteUnnamedSleep(id string) {
@@ -127,6 +148,11 @@ func (e *stepErrors) hasErrorsToStore() bool {
 
 // failStep notes the error with which a step ends, and returns what the handler gets.
 func (a *attempt) failStep(step *runningStep, err error) error {
+	a.mu.Lock()
+	if step.wasCalled || step.try > 1 {
+		a.stepErrors.noteFailed(step.number, step.itemKey, step.from)
+	}
+	a.mu.Unlock()
 	if err == errHalting || step.outer != nil || asError[*postponement](err) != nil || a.fate() != nil {
 		return err
 	}
@@ -231,11 +257,11 @@ func (a *attempt) unsuccessfulEnd(err error) reportBody {
 	if d.whyNoRetry != "" {
 		a.worker.queueLogLine(a, d.whyNoRetry)
 	}
-	if end.Kind == "failed" && len(escaped) == 0 && d.lastStaying != nil {
+	if end.Kind == "failed" && d.named != nil {
 		a.worker.queueLogLine(a, fmt.Sprintf("a retry doesn't run the failed step %q again, because the handler went on "+
-			"after its error. To run it again, use orrery retry with --from-step", d.lastStaying.name))
+			"after its error. To run it again, use orrery retry with --from-step", d.named.name))
 	}
-	if end.Kind == "failed" && d.mayHaveUndone {
+	if end.Kind == "failed" && (d.mayHaveUndone || d.forbidsRetry && d.named != nil) {
 		end.Error.Message += " (not retried: see the job's log)"
 	}
 	return end
@@ -246,7 +272,7 @@ type rerunDecision struct {
 	rerun         []stepTry // only stored ones: the others run again anyway
 	sleeps        []any
 	staying       []*failedStep
-	lastStaying   *failedStep // that no later use of its name has replaced
+	named         *failedStep // it stays, although the job may have failed for it
 	forbidsRetry  bool
 	mayHaveUndone bool
 	whyNoRetry    string
@@ -262,11 +288,14 @@ func (a *attempt) decideRerun(escaped []*failedStep, isReplaying bool) (d rerunD
 	areItems := !slices.ContainsFunc(escaped, func(f *failedStep) bool { return f.itemKey == "" })
 	for _, f := range a.stepErrors.failed {
 		hasEscaped, stays := slices.Contains(escaped, f), false
+		hasStrayed := hasEscaped && f.isCopy && isReplaying && f.itemKey == "" // keys may come in another order
 		hasEarlierEscaped = hasEarlierEscaped || hasEscaped
 		d.forbidsRetry = d.forbidsRetry || hasEscaped && f.retry != nil
 		switch {
-		case hasEscaped && f.isCopy && isReplaying && f.itemKey == "": // keys may come in another order
+		case hasStrayed:
 			stays, d.forbidsRetry, d.whyNoRetry = true, true, cmp.Or(d.whyNoRetry, f.otherWayMessage())
+		case a.stepErrors.isReplaced(f, escaped):
+			stays = true
 		case !hasEscaped && (keepsStored && f.isCopy || f.mayBeBuiltOn):
 			stays = true
 		case f.hasItemAfter && !f.isBuiltOn:
@@ -283,15 +312,28 @@ func (a *attempt) decideRerun(escaped []*failedStep, isReplaying bool) (d rerunD
 		}
 		if stays {
 			d.staying = append(d.staying, f)
-			if !f.superseded {
-				d.lastStaying = f
+			if len(escaped) == 0 && !f.superseded {
+				d.named = f
+			} else if len(escaped) > 0 && !hasStrayed && (hasEscaped || !f.isBuiltOn) {
+				d.named = cmp.Or(d.named, f)
 			}
 		} else if f.isStored {
 			d.rerun = append(d.rerun, stepTry{f.key(), f.try})
 			d.sleeps = append(d.sleeps, f.sleeps...)
 		}
 	}
+	d.forbidsRetry = d.forbidsRetry || len(escaped) > 0 && len(d.staying) == len(a.stepErrors.failed)
 	return d
+}
+
+// isReplaced is true if a fallback of f has failed. What has failed on another goroutine is none if the handler
+// fails for earlier work, whose error an errgroup passes to the others as the cause of their cancellation.
+func (e *stepErrors) isReplaced(f *failedStep, escaped []*failedStep) bool {
+	isEarlierCause := func(other *failedStep) bool {
+		return other.number < f.failedSequel &&
+			slices.ContainsFunc(escaped, func(last *failedStep) bool { return wraps(last.err, other.err) })
+	}
+	return f.hasFailedFallback || f.failedSequel > 0 && !slices.ContainsFunc(e.failed, isEarlierCause)
 }
 
 func (f *failedStep) isUnanswered() bool { return !f.hasReaction && !f.waited }

@@ -23,6 +23,7 @@ const (
 type wait struct {
 	id           string
 	use          use
+	number       int      // among the steps and waits that the attempt has used
 	unsent       *newWait // until the node has it
 	outcome      *waitOutcome
 	lost         bool // it has lost a race, so it takes no signal and doesn't wake the job
@@ -66,7 +67,7 @@ func (a *attempt) useWait(terms *newWait) (*wait, error) {
 		w.unsent, w.outcome = nil, noItems()
 	}
 	a.checkWait(w, fits)
-	a.stepErrors.noteWait(w.use)
+	w.number = a.stepErrors.noteWait(w.use)
 	if terms.Kind == "sleep" && terms.Name == "sleep" {
 		a.stepErrors.noteUnnamedSleep(w.id)
 	}
@@ -257,6 +258,9 @@ func (a *attempt) deliver(waits []*wait, winner *wait) {
 	}
 	if winner.outcome.Error != nil {
 		a.noteFailure()
+		if winner.use.kind == "call" {
+			a.stepErrors.noteFailed(winner.number, winner.use.key, theHandler)
+		}
 		if winner.hasChildren {
 			a.noteStatusAtError()
 		}

@@ -54,7 +54,7 @@ export type Part =
   | { readonly kind: "parallel"; readonly actions: readonly Action[] }
   /** The workflow goes on without it, whatever its error. */
   | { readonly kind: "optional"; readonly action: Action }
-  /** After a decline, the workflow sleeps, and asks for the same effect in another way. */
+  /** After a decline, the workflow may sleep, and asks for the same effect in another way. */
   | {
     readonly kind: "fallback";
     readonly first: Action;
@@ -222,14 +222,13 @@ class Draw {
       return { kind, action: this.#action(name, inChild) };
     }
     if (kind === "fallback") {
-      const first = this.#charging(`${name}.first`, {
-        ...this.#charge(name, place),
-        trouble: "declines",
-      });
-      const second = this.#charging(`${name}.second`, this.#charge(name, inChild));
-      // Without a wait between two steps that both throw, the next attempt runs both again (docs/steps.md).
-      const areSteps = first.kind === "step" && second.kind === "step";
-      return { kind, first, ms: random.pick([areSteps ? 1 : 0, 3_000]), second };
+      const steps = random.pick([0.25, 1]);
+      const declined = { ...this.#charge(name, place), trouble: "declines" } as const;
+      const inDoubt = random.chance(0.5) && { trouble: "times out after" } as const;
+      const other = { ...this.#charge(name, inChild), ...inDoubt };
+      const first = this.#charging(`${name}.first`, declined, steps);
+      const second = this.#charging(`${name}.second`, other, steps);
+      return { kind, first, ms: random.pick([0, 0, 3_000]), second };
     }
     if (kind === "guarded") {
       const charge = { ...this.#charge(name + BOOK, place), noRefundMs: 0 };
@@ -265,9 +264,10 @@ class Draw {
     return { kind: "call", child, hasUndo };
   }
 
-  #charging(name: string, charge: Charge): Action {
+  /** `steps`: the chance that it is a step. */
+  #charging(name: string, charge: Charge, steps: number): Action {
     const hasUndo = this.random.chance(this.shares.undos);
-    return this.random.chance(0.25)
+    return this.random.chance(steps)
       ? { kind: "step", charge, hasUndo }
       : { kind: "call", child: this.#job(name, { charge }), hasUndo };
   }

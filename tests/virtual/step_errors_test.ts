@@ -165,6 +165,83 @@ Deno.test("a handler that gathers errors and then gives up is told that those st
   assert.match(await log(), /a retry doesn't run the failed step "send b" again/);
 });
 
+Deno.test("if all fallbacks fail, retries repeat the last with its key, and the log names the rerun", async () => {
+  const { done, effect } = effects();
+  const keys = new Set<string>();
+  const { job, log } = await start({
+    main: async (ctx) => {
+      const errors = [];
+      for (const [name, failures] of [["card", 1], ["bank", Infinity]] as const) {
+        try {
+          return await ctx.step(name, () => {
+            keys.add(ctx.currentStep().idempotencyKey);
+            return effect(name, failures)();
+          });
+        } catch (error) {
+          errors.push(error);
+        }
+      }
+      throw new AggregateError(errors, "nothing is left");
+    },
+  });
+  await assert.rejects(job.result(), /nothing is left$/);
+  await job.retry();
+  await assert.rejects(job.result(), /nothing is left$/);
+  assert.deepEqual(new Set(done.slice(1)), new Set(["bank failed"]));
+  assert.match(await log(), /doesn't run the failed step "card" again.*--from-step/);
+  await job.retry({ fromStep: "card" });
+  assert.equal(await job.result(), "card");
+  assert.equal(keys.size, 2);
+});
+
+Deno.test("a caught error stays if its fallback postpones the job", async () => {
+  const { done, effect } = effects();
+  let runs = 0;
+  const { job } = await start({
+    main: (ctx) =>
+      ctx.step("card", effect("card", 1)).catch(() =>
+        ctx.step("bank", () => runs++ === 0 ? ctx.postpone("1m") : effect("bank")())
+      ),
+  });
+  assert.equal(await job.result(), "bank");
+  assert.deepEqual(done, ["card failed", "bank"]);
+});
+
+Deno.test("an error that is thrown on stays if its fallback has lost a race", async () => {
+  const { done, effect } = effects();
+  const { job } = await start({
+    main: async (ctx) => {
+      try {
+        return await ctx.step("card", effect("card", 1));
+      } catch (error) {
+        const paid = Promise.withResolvers<void>();
+        await Promise.race([ctx.step("bank", () => paid.promise), ctx.step("alarm", () => {})]);
+        throw error;
+      }
+    },
+  });
+  await assert.rejects(job.result(), /card is down \(not retried/);
+  await job.retry();
+  await assert.rejects(job.result(), /card is down \(not retried/);
+  assert.deepEqual(done, ["card failed"]);
+});
+
+Deno.test("no fallback begins for an error that a postponement keeps from being stored", async () => {
+  const { done, effect } = effects();
+  let runs = 0;
+  const { job } = await start({
+    main: async (ctx) => {
+      const mail = ctx.step("mail", () => runs++ === 0 ? ctx.postpone("1m") : null);
+      await Promise.allSettled([mail]);
+      return await ctx.step("card", effect("card", 1)).catch(() =>
+        ctx.step("bank", effect("bank"))
+      );
+    },
+  });
+  assert.equal(await job.result(), "card");
+  assert.deepEqual(done, ["card failed", "card"]);
+});
+
 Deno.test("a step's own retries hold no slot, use no attempt, and hide their errors from catch", async () => {
   const { done, effect } = effects();
   const retry = { attempts: 4, base: "1h", max: "1d", jitter: 0 };

@@ -12,6 +12,7 @@ import {
   type Action,
   CHECKPOINT,
   CONTEXT,
+  FAIL,
   KEYS,
   ONCE,
   outcomes,
@@ -165,6 +166,18 @@ export const LEASE_CASES: Record<string, (scene: Scene) => Promise<void>> = {
     assert.match(error?.message ?? "", /probably ends its worker's process/);
     if (worker.hasExited) launch();
     for (const id of others) await scene.ends(id);
+  },
+
+  async "a caught error stays if the worker dies at the start of the fallback"(scene) {
+    const card = { op: "try", do: [step("card", say("card"), FAIL)] };
+    const id = await scene.script([card, step("bank", say("bank"), { op: "crash" })]);
+    const workers = [scene.launch(SHORT_LEASE)];
+    const said = () => workers.flatMap((worker) => worker.said(id).map(({ text }) => text));
+    await until(() => {
+      if (workers.at(-1)!.hasExited) workers.push(scene.launch(SHORT_LEASE));
+      return said().length >= 3;
+    }, () => `a second attempt after ${said()}`);
+    assert.deepEqual(said().slice(0, 3), ["card", "bank", "bank"]);
   },
 
   async "the jobs of a killed worker run elsewhere"(scene) {

@@ -22,6 +22,23 @@ func TestErrorThatPassesADeferredCallIsRetriedOnlyByHand(t *testing.T) {
 	s.completes("x, unlock, x")
 }
 
+func TestCaughtErrorStaysIfItsFallbackPostponesTheJob(t *testing.T) {
+	s := newScene(t)
+	s.start(func(ctx context.Context) (string, error) {
+		if paid, err := orrery.Step(ctx, "card", s.failing("card", 1)); err == nil {
+			return paid, nil
+		}
+		return orrery.Step(ctx, "bank", func(context.Context) (string, error) {
+			if s.note("bank") == 1 {
+				return "", orrery.Postpone(0)
+			}
+			return "", nil
+		})
+	})
+	s.awaitEnd(orrery.StateCompleted)
+	equal(t, s.count("card"), 1)
+}
+
 func TestErrorOfAGoroutineIsRetriedUnlessAWaitFollowsIt(t *testing.T) {
 	for _, verb := range []string{"%w", "%v"} {
 		fetch := func(ctx context.Context, s *scene, failures int) error {
@@ -69,6 +86,26 @@ func TestStepsOfAGroupThatFailedTogetherAreRetriedTogether(t *testing.T) {
 					}
 					return "", ctx.Err()
 				})
+			})
+		}
+		return "", g.join()
+	})
+	equal(t, s.completes("pay, pay").Attempt, 2)
+}
+
+func TestStepsThatBeginAfterTheirGroupHasFailedAreNoFallbacks(t *testing.T) {
+	s := newScene(t)
+	s.start(func(ctx context.Context) (string, error) {
+		g, groupCtx := newGroup(ctx)
+		g.start(func() (string, error) { return orrery.Step(groupCtx, "pay", s.failing("pay", 1)) })
+		cause := func(context.Context) (string, error) { return "", context.Cause(groupCtx) }
+		for name, stepCtx := range map[string]context.Context{"a": groupCtx, "b": ctx, "c": ctx} {
+			g.start(func() (string, error) {
+				if orrery.AttemptOf(ctx).Number == 1 {
+					<-groupCtx.Done()
+				}
+				defer orrery.Step(groupCtx, "after "+name, cause)
+				return orrery.Step(stepCtx, name, cause)
 			})
 		}
 		return "", g.join()

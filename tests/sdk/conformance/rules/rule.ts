@@ -9,8 +9,13 @@ export interface Rule {
   readonly code: readonly (readonly Action[])[];
   /** The changes for which the job is held, one after another. Each is accepted, except the last of a job that ends held. */
   readonly holds?: readonly string[];
-  /** `not retried`: it fails in its first attempt, says why, and completes when it is retried by hand. Absent: it completes. */
-  readonly ends?: "failed" | "held" | "not retried";
+  /**
+   * `not retried`: it fails, says why, and completes when it is retried by hand. `not repeated`: it fails again then, and
+   * its log names `--from-step`. Absent: it completes.
+   */
+  readonly ends?: "failed" | "held" | "not retried" | "not repeated";
+  /** The attempt after which it is retried by hand. Absent: the first. */
+  readonly failsIn?: number;
   /** The number of its last attempt. Absent: one for each version of the code. */
   readonly attempts?: number;
   /** All that its steps and undos have said: in this order, unless it has parallel branches. */

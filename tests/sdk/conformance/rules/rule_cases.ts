@@ -35,7 +35,7 @@ async function follow(scene: Scene, id: string, { holds = [], ends }: Rule) {
 async function check(row: Rule, scene: Scene, worker: Program): Promise<void> {
   const named = <Data>(data: Data): Data =>
     JSON.parse(JSON.stringify(data).replaceAll(PREFIX, scene.name("")));
-  const { code, ends = "completed", answers, result, notices = [] } = row;
+  const { code, ends = "completed", failsIn = 1, answers, result, notices = [] } = row;
   const actions = Array.from(
     { length: RETRY.attempts },
     (_, at) =>
@@ -43,16 +43,19 @@ async function check(row: Rule, scene: Scene, worker: Program): Promise<void> {
         .map((action) => ({ ...action, attempt: at + 1 })),
   );
   const id = await scene.script(named(actions.flat()), { retry: RETRY });
-  if (ends === "not retried") {
+  if (ends === "not retried" || ends === "not repeated") {
     const { attempt, error } = await scene.ends(id, "failed");
-    assert.deepEqual([attempt, /not retried/.test(error!.message)], [1, true], error!.message);
-    await scene.retryPastBlock(id);
+    const found = [attempt, /not retried/.test(error!.message)];
+    assert.deepEqual(found, [failsIn, true], error!.message);
+    if (ends === "not retried") await scene.retryPastBlock(id);
+    else await scene.api("POST", `/job/${id}/retry`);
   }
   const { job, changes } = await follow(scene, id, row);
   // The worker's lines come in order, so after this one none of the job's is on its way.
   await worker.says(await scene.script([say("last")]), "last");
 
   const log = await scene.log(id);
+  if (ends === "not repeated") assert.match(log.join("\n"), /--from-step/);
   const isOrdered = !/"op":"(parallel|settled)"/.test(JSON.stringify(code));
   const textOf = (words: string[]) => (isOrdered ? words : words.toSorted()).join(" ");
   const found = {
@@ -66,7 +69,7 @@ async function check(row: Rule, scene: Scene, worker: Program): Promise<void> {
       .map((line) => notices.find((one) => one.test(line))?.source ?? line),
   };
   const wanted = {
-    ends: ends === "not retried" ? "completed" : ends,
+    ends: ends === "not retried" ? "completed" : ends === "not repeated" ? "failed" : ends,
     holds: named(row.holds ?? []),
     ...(ends !== "held" && { attempts: row.attempts ?? code.length }),
     ran: textOf(row.ran.split(" ")),

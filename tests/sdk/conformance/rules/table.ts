@@ -37,6 +37,7 @@ import {
 
 const WAIT = sleep(1);
 const RACE: Action = { op: "race", of: [signal("never"), WAIT] };
+const FAILING_CHILD: Action = { ...echo({ do: [FATAL] }), name: `${PREFIX}script` };
 const _ = undefined;
 
 const FAILED_STEPS: Rules = {
@@ -60,10 +61,56 @@ const FAILED_STEPS: Rules = {
     attempts: 2,
     ran: "pay pay",
   },
-  "an error that only a failed step has followed runs its step again": {
-    code: [[caught(flaky("pay")), flaky("ship")]],
+  "an error stays if the step after it has failed": {
+    code: [[caught(flaky("card")), flaky("bank")]],
     attempts: 2,
-    ran: "pay ship pay ship",
+    ran: "card bank bank",
+  },
+  "an error stays if the step after it has timed out": {
+    code: [
+      [caught(flaky("card")), {
+        ...doing("bank", _, { op: "sleep", ms: 60_000 }),
+        timeoutMs: 1_000,
+      }],
+      [caught(flaky("card")), work("bank")],
+    ],
+    ran: "card bank stopped bank",
+  },
+  "of several fallbacks that fail, only the last runs again": {
+    code: [[caught(flaky("card")), caught(flaky("bank")), caught(flaky("bill")), FAIL_FIRST]],
+    attempts: 2,
+    ran: "card bank bill bill",
+  },
+  "a loop that retries by hand goes on with its last round": {
+    code: [[caught(flaky("pay", "1")), caught(flaky("pay", "2")), flaky("pay", "3")]],
+    attempts: 2,
+    ran: "pay1 pay2 pay3 pay3",
+  },
+  "an error that is thrown on stays if the step after it has failed": {
+    code: [
+      [rethrown(flaky("card"), caught(flaky("bank")))],
+      [caught(flaky("card")), work("bank")],
+    ],
+    ran: "card bank bank",
+  },
+  "so it does if the child after it has failed": {
+    code: [[rethrown(flaky("card"), caught(FAILING_CHILD))]],
+    ends: "not repeated",
+    attempts: 2,
+    ran: "card",
+  },
+  "so it does if a step has completed after both": {
+    code: [[rethrown(flaky("card"), caught(flaky("bank")), work("alert"))]],
+    ends: "not repeated",
+    attempts: 2,
+    ran: "card bank alert",
+  },
+  "a clean-up that has failed runs again, and then the error is final": {
+    code: [[rethrown(flaky("pay"), flaky("release"))]],
+    ends: "not retried",
+    failsIn: 2,
+    attempts: 3,
+    ran: "pay release release pay",
   },
   "an error stays if the step after it has stored an inner step": {
     code: [[caught(flaky("a")), step("fallback", work("part"), FAIL_FIRST), work("last")]],
@@ -149,6 +196,29 @@ const BRANCHES: Rules = {
     attempts: 2,
     ran: "mailA mailA mailB mailB",
   },
+  "so does the next step of another branch": {
+    code: [[
+      settled([flaky("a")], [doing("b", _, { op: "hear", text: "a" }, A_WHILE), flaky("c")]),
+    ]],
+    attempts: 2,
+    ran: "a a b c c",
+  },
+  "an error stays if the next step of its own branch has failed": {
+    code: [[
+      settled([flaky("a")], [
+        doing("b", _, { op: "hear", text: "a" }, A_WHILE),
+        caught(flaky("card")),
+        flaky("bank"),
+      ]),
+    ]],
+    attempts: 2,
+    ran: "a a b card bank bank",
+  },
+  "an error stays if its fallback has failed in a branch": {
+    code: [[caught(parallel([flaky("card")])), parallel([flaky("bank")])]],
+    attempts: 2,
+    ran: "card bank bank",
+  },
   "another item's steps don't make an error final": {
     code: [[
       withUndo(work("charge")),
@@ -176,6 +246,14 @@ const BRANCHES: Rules = {
     code: [[inTurn([flaky("mail", "A")], [flaky("mail", "B")], [work("mail", "C")])]],
     attempts: 2,
     ran: "mailA mailB mailC mailA mailB",
+  },
+  "nor do they for an item's replayed error": {
+    code: [
+      [caught(flaky("mail", "A")), work("mail", "B"), FAIL],
+      [inTurn([flaky("mail", "A")], [work("mail", "B")])],
+    ],
+    attempts: 3,
+    ran: "mailA mailB mailA",
   },
   "releasing an earlier item makes an error final": {
     code: [[work("book", "A"), rethrown(flaky("book", "B"), work("release", "A"))]],
@@ -223,6 +301,11 @@ const BRANCHES: Rules = {
     code: [[caught(flaky("pay", "Card")), work("pay", "Bank"), flaky("ship")]],
     attempts: 2,
     ran: "payCard payBank ship ship",
+  },
+  "so it does if that round has failed": {
+    code: [[caught(flaky("pay", "Card")), flaky("pay", "Bank")]],
+    attempts: 2,
+    ran: "payCard payBank payBank",
   },
   "a branch may come late to its stored step": {
     code: [

@@ -9,7 +9,9 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import itertools
+import math
 import threading
+import traceback
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
@@ -17,6 +19,8 @@ from typing import Any, NamedTuple
 from ..._protocol.failure import grouped_errors
 from ..._protocol.keys import change_of, key_of
 from ..step_history import Step
+
+_POOL = "concurrent.futures.thread"
 
 
 class Use(NamedTuple):
@@ -28,6 +32,8 @@ class Use(NamedTuple):
     """It did so in a thread or task that it has started."""
     back_since: int = -1
     """If the handler itself comes back to an earlier key: when this name was first used."""
+    branch: object = None
+    """Its task, or else the id of its thread."""
 
 
 @dataclass(eq=False)
@@ -44,6 +50,10 @@ class _Failure:
     """The handler has completed a step or called a wait since."""
     has_other_items: bool = False
     """They have gone on since, which builds on nothing."""
+    has_failed_fallback: bool = False
+    """A step or child has failed that its own branch, or the handler itself, has begun since."""
+    failed_sequel_at: float = math.inf
+    """When the first step began that has followed it in another branch, and has failed."""
     superseded: bool = False
     sleeps: list[str] = field(default_factory=list)
     """The ids of the unnamed sleeps since. If the step succeeds, other sleeps get their turns."""
@@ -63,7 +73,15 @@ class _Failure:
         module = "" if caught_in is None else caught_in.tb_frame.f_globals.get("__name__", "")
         if self.thread != threading.get_ident() and module.startswith(("orrery.", "contextlib")):
             return False  # It is still on its way out of `ctx.step`.
-        return module != "concurrent.futures.thread"
+        return module != _POOL
+
+    def is_caught_by(self, later: Use) -> bool:
+        """Whether that runs where the error has gone. A pool uses its threads again."""
+        if not later.is_in_branch:
+            return True
+        frames = traceback.walk_tb(None if self.error is None else self.error.__traceback__)
+        is_from_pool = any(frame.f_globals.get("__name__") == _POOL for frame, _ in frames)
+        return later.branch == self.use.branch and not is_from_pool
 
 
 @dataclass
@@ -76,7 +94,7 @@ class RerunDecision:
     objection: str | None = None
     """The job would be retried, but for this."""
     staying: Step | None = None
-    """The last failed step that no retry runs again, if the handler has raised its own error."""
+    """A failed step that no retry runs again, although the job may have failed for it."""
 
     def forbid_retry(self, objection: str) -> None:
         self.is_retryable, self.objection = False, self.objection or objection
@@ -92,6 +110,8 @@ class StepErrors:
         self._clock = itertools.count()
         self._half_done: list[Use] = []
         """The steps that have failed, and of which a retry may skip a part."""
+        self._calls: dict[str, Use] = {}
+        """Those of children that have followed an error, by their ids."""
         self._last_error_at = -1
         self._items: dict[str | None, dict[str, int]] = {}
         """For each key: the kinds and names that were used with it, and when first."""
@@ -99,6 +119,11 @@ class StepErrors:
         """When each of those was first used, with any key."""
         self._last_key: str | None = None
         """None if its use was in a branch."""
+
+    def note_begun(self, step: Step, use: Use) -> None:
+        self.under_way[step] = use
+        if (replayed := self._failures.get(step)) is not None:
+            replayed.use = use
 
     def note_failure(self, step: Step) -> None:
         """The step has failed, now or in an earlier attempt. The handler has yet to hear of it."""
@@ -133,7 +158,20 @@ class StepErrors:
         for failure in self._failures.values():
             if failure.received_at is None and failure.is_received():
                 failure.received_at = now
-        return Use(now, key, is_in_branch, back_since)
+        return Use(now, key, is_in_branch, back_since, _branch() if is_in_branch else None)
+
+    def note_failed(self, use: Use) -> None:
+        """A step or child has failed, but may have had its effect."""
+        for failure in self._followed_by(use):
+            if failure.is_caught_by(use):
+                failure.has_failed_fallback = True
+            else:
+                failure.failed_sequel_at = min(failure.failed_sequel_at, use.moment)
+
+    def note_failed_wait(self, wait_id: str) -> None:
+        self.note_error()
+        if (use := self._calls.pop(wait_id, None)) is not None:
+            self.note_failed(use)
 
     def note_completed(self, step: Step, use: Use) -> None:
         for failure in self._followed_by(use):
@@ -142,8 +180,11 @@ class StepErrors:
             failure.superseded |= failure.step.name == step.name
 
     def note_wait(self, kind: str, name: str, wait_id: str, is_in_branch: bool) -> None:
-        for failure in self._followed_by(self.note_use(kind, name, is_in_branch)):
+        use = self.note_use(kind, name, is_in_branch)
+        for failure in self._followed_by(use):
             failure.is_built_on = True
+            if kind == "call":
+                self._calls[wait_id] = use
             if kind == name == "sleep":
                 failure.sleeps.append(wait_id)
 
@@ -167,26 +208,41 @@ class StepErrors:
         if all(failure.step.error is None for failure in escaped):
             # What built on a stored error may come later, or be skipped by a checkpoint.
             followed |= {one for one in self._failures.values() if one.step.error is not None}
+        first_at = min((one.use.moment for one in escaped), default=math.inf)
+        kept = []
         for failure in self._failures.values():
             step = failure.step
-            is_handled = failure.is_built_on or failure in followed
+            # A step in another branch is no fallback if the handler fails for earlier work.
+            is_replaced = failure.has_failed_fallback or (
+                failure.failed_sequel_at < math.inf and failure.failed_sequel_at <= first_at
+            )
+            is_handled = failure.is_built_on or failure in followed or is_replaced
             is_handled |= failure.has_other_items and not _is_like(failure, escaped)
             # Keys may come in another order.
             may_be_early = failure in escaped and key_of(step.name) is not None
-            if step.error is not None and is_behind(step) and not may_be_early:
+            is_behind_now = step.error is not None and is_behind(step) and not may_be_early
+            if is_behind_now:
                 stays = True
             elif failure.is_cancellation:
                 # A replay never ends it, and the error that had it cancelled may not come again.
                 stays = is_handled and not decision.rerun
             else:
-                stays = is_handled and failure not in escaped
+                stays = is_replaced or (is_handled and failure not in escaped)
             if not stays:
                 decision.rerun.append(step)
                 decision.sleeps.update(() if failure.is_cancellation else failure.sleeps)
-            elif not (escaped or failure.superseded or failure.is_cancellation):
-                decision.staying = step
-            if failure in escaped:
+            elif not (failure.is_cancellation or (is_behind_now and failure in escaped)):
+                kept.append(failure)
+            if failure in escaped and is_behind_now:
+                decision.forbid_retry(_no_longer_caught(step))
+            elif failure in escaped:
                 self._rule_escaped(failure, stays, decision)
+        if escaped:
+            named = [one for one in kept if one in escaped or not one.is_built_on]
+            decision.is_retryable &= bool(decision.rerun)
+        else:
+            named = [one for one in reversed(kept) if not one.superseded]
+        decision.staying = named[0].step if named else None
         return decision
 
     def _escaped(self, thrown: BaseException | None) -> list[_Failure]:
@@ -195,11 +251,9 @@ class StepErrors:
 
     def _rule_escaped(self, failure: _Failure, stays: bool, decision: RerunDecision) -> None:
         step = failure.step
-        if stays:
-            decision.forbid_retry(_no_longer_caught(step))
-        elif step.retry is not None or (step.error is not None and not step.is_retryable):
+        if step.retry is not None or (step.error is not None and not step.is_retryable):
             decision.is_retryable = False
-        elif failure.is_built_on:
+        elif failure.is_built_on and not stays:
             decision.forbid_retry(_built_on(step))
 
     def _followed_by(self, use: Use) -> list[_Failure]:
@@ -223,6 +277,13 @@ class StepErrors:
         change, first_at = next(iter(self._items[later.key].items()))
         is_next_round = first_at > failure.failed_at and change in self._items[key]
         return is_next_round or (failure.use.is_in_branch and later.is_in_branch)
+
+
+def _branch() -> object:
+    try:
+        return asyncio.current_task()
+    except RuntimeError:  # A `def` handler has no event loop.
+        return threading.get_ident()
 
 
 def _is_like(failure: _Failure, escaped: list[_Failure]) -> bool:

@@ -87,7 +87,7 @@ class Steps:
                 raise self._refuse_keyword(step, doubtful)
             use = self.errors.note_use("step", step.name, attempt.is_in_branch)
             if step.outer is None:
-                self.errors.under_way[step] = use
+                self.errors.note_begun(step, use)
                 self._waits.lost_signals.note_use()
                 if use.is_in_branch and attempt.handler.is_async:
                     step.task = asyncio.current_task()
@@ -103,6 +103,8 @@ class Steps:
                         attempt.note_status_at_error()
                     if step.error is not None:
                         self.guard.note_stored_error(step)
+                if step.outer is None:
+                    self.errors.note_failed(use)
                 self.errors.note_raised(step, error)
                 note_step_error(attempt, step.outer)
             raise
@@ -293,7 +295,7 @@ class Steps:
             )
         if not decision.is_retryable and report.get("retryable") is not False:
             report["retryable"] = False
-            if decision.objection is not None:
+            if decision.objection is not None or decision.staying is not None:
                 report["error"]["message"] += " (not retried: see the job's log)"
 
     def _begin(self, name: str, options: dict[str, Any]) -> Step:

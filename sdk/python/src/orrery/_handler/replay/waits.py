@@ -170,7 +170,7 @@ class Waits:
         self._attempt.note_delivery(wait.position)
         self._attempt.guard.note_given(Entry(*(wait.identity[key] for key in Entry._fields)))
         if "error" in (wait.outcome or {}):
-            self._attempt.step_errors.note_error()
+            self._attempt.step_errors.note_failed_wait(wait.id)
             self._attempt.guard.note_error(wait.identity["name"])
             if wait.identity["kind"] == "call":
                 self._attempt.note_status_at_error()
