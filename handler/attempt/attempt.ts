@@ -54,6 +54,8 @@ import { Date, JSON, Object, Promise } from "./primordials.ts";
 import { StatusReports } from "./status.ts";
 import { afterRealTime } from "./real_timer.ts";
 
+/** How long a replay with an idle timeout drops its progress, ms. */
+const MUTED_MS_MAX = 1_000;
 /** The longest backoff of a step for which the job isn't suspended, ms. */
 const IN_PLACE_MS_MAX = 5_000;
 /** What `ctx.continueAsNew` returns. */
@@ -131,6 +133,14 @@ export class Attempt implements StepHost, CheckpointHost {
   /** What the handler reported before it was suspended is not reported again. */
   get isRepeated(): boolean {
     return this.steps.deliveries.isReplaying && !this.isInStep;
+  }
+
+  /** A long replay needs its progress to outlast the idle timeout. */
+  get mutesProgress(): boolean {
+    if (!this.isRepeated) return false;
+    const { idleTimeoutMs } = this.#facts;
+    const tookMs = this.#nowMs() - this.#times.startMs;
+    return idleTimeoutMs === undefined || tookMs < Math.min(MUTED_MS_MAX, idleTimeoutMs / 10);
   }
 
   get valueBytesMax(): number | undefined {

@@ -106,7 +106,7 @@ export function createContext(facts: AttemptFacts, given: ContextParts): Handler
     },
     progress(percent: unknown) {
       const valid = percentOf(percent);
-      if (valid !== undefined && !attempt.isRepeated) sink.progress(valid);
+      if (valid !== undefined && !attempt.mutesProgress) sink.progress(valid);
       if ((valid === undefined || Math.abs(valid - Number(percent)) > 1) && !oddProgress) {
         oddProgress = true;
         const taken = valid === undefined ? "ignored" : `taken as ${valid}`;

@@ -14,6 +14,7 @@ import (
 // idleTimer is a timeout that can begin anew, which the deadline of a context can't.
 type idleTimer struct {
 	length    time.Duration
+	beganAt   time.Time
 	isDefault bool // it is that of the worker
 	timer     *time.Timer
 	hasFired  atomic.Bool
@@ -36,6 +37,12 @@ func (a *attempt) noteProgress() {
 	}
 }
 
+// needsProgress tells whether a replay has lasted so long that it needs its progress to outlast the idle timeout.
+func (a *attempt) needsProgress() bool {
+	t := a.idle
+	return t != nil && a.suspension.Load() == nil && time.Since(t.beganAt) >= min(time.Second, t.length/10)
+}
+
 func (a *attempt) timeout() time.Duration { return time.Duration(a.TimeoutMs) * time.Millisecond }
 
 // withTimeouts returns a context that ends with [ErrTimeout] at the attempt's timeout or idle timeout.
@@ -55,7 +62,7 @@ func (a *attempt) withTimeouts(ctx context.Context, handler Handler) (context.Co
 		return ctx, cancel
 	}
 	ctx, end := context.WithCancelCause(ctx)
-	idle := &idleTimer{length: length, isDefault: isDefault, endAt: time.Now().Add(length)}
+	idle := &idleTimer{length: length, beganAt: time.Now(), isDefault: isDefault, endAt: time.Now().Add(length)}
 	idle.timer = time.AfterFunc(length, func() {
 		idle.hasFired.Store(ctx.Err() == nil)
 		end(ErrTimeout)

@@ -87,7 +87,7 @@ func Logf(ctx context.Context, format string, args ...any) {
 func Progress(ctx context.Context, percent float64) {
 	if math.IsNaN(percent) || percent < 0 || percent > 100 {
 		Logf(ctx, "progress must be from 0 to 100, but was %v", percent)
-	} else if a, err := attemptIn(ctx, "Progress"); err == nil && !a.isMuted(ctx) {
+	} else if a, err := attemptIn(ctx, "Progress"); err == nil && (!a.isMuted(ctx) || a.needsProgress()) {
 		a.noteProgress()
 		a.worker.queueLatest(a, &a.lastProgress, reportBody{Kind: "progress", Percent: &percent})
 	}

@@ -62,3 +62,24 @@ Deno.test("an export of 5,000 checkpoints survives a deploy, and one that hangs 
 
   await assert.rejects((await client.submit("hangs", null)).result(), /idleTimeout of 500 ms/);
 });
+
+const REPLAYS = `export default {
+  name: "replays",
+  idleTimeout: "3s",
+  retry: { attempts: 1 },
+  async run(ctx) {
+    for (let percent = 1; percent <= 16; percent++) {
+      await new Promise((resolve) => setTimeout(resolve, 250));
+      await ctx.progress(percent);
+    }
+    await ctx.sleep("2s");
+    return "done";
+  },
+};`;
+
+Deno.test("in a sandbox, a long replay that reports progress outlasts the idleTimeout", async () => {
+  await using workspace = await Workspace.create();
+  await workspace.writeHandler("replays", REPLAYS);
+  const client = createClient({ url: (await workspace.start()).url });
+  assert.equal(await (await client.submit("replays", null)).result(), "done");
+});

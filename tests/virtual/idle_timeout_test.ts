@@ -70,6 +70,20 @@ Deno.test("an export of 5,000 checkpoints completes through a deploy", async () 
   );
 });
 
+Deno.test("a replay reports its progress only when it has lasted a while", async () => {
+  const seen: unknown[] = [];
+  const { pass, job } = await start(async (ctx, sleep) => {
+    for (const percent of [10, 20, 30, 40]) {
+      await ctx.progress(percent);
+      await sleep(0.6 * MINUTE_MS);
+      seen.push((await job()).progress);
+    }
+    await ctx.sleep("1m");
+  }, { job: { idleTimeout: "1m" } });
+  await pass(10 * MINUTE_MS);
+  assert.deepEqual([(await job()).state, seen], ["completed", [10, 20, 30, 40, 40, 20, 30, 40]]);
+});
+
 Deno.test("an export that hangs ends within a second of its idleTimeout", async () => {
   let hangsFromMs = NaN;
   const { world, pass, job } = await start(async (ctx, sleep) => {

@@ -260,6 +260,20 @@ export const HANDLER_TIMEOUT_CASES: Record<
     assert.match((await scene.ends(id, "failed")).error!.message, /idleTimeout of 3000 ms/);
   },
 
+  async "progress: a long replay that reports it outlasts the idle timeout"(scene) {
+    const work = [1, 2, 3, 4].flatMap((percent): Action[] => [
+      { op: "sleep", ms: 1_000 },
+      { op: "progress", percent },
+    ]);
+    const id = await scene.script([...work, { op: "wait", kind: "signal", signal: "go" }], {
+      idleTimeout: "3s",
+      retry: { attempts: 1 },
+    });
+    await scene.reach(id, (job) => job.state !== "running" && job.progress === 4);
+    await scene.api("POST", `/job/${id}/signal/go`, null);
+    await scene.ends(id);
+  },
+
   async "progress: a failure or a timeout no longer counts once its step has succeeded"(scene) {
     const ends: Action[] = [FAIL, UNTIL_STOPPED, FAIL];
     const steps = ends.map((end, at) => step(`step ${at}`, { ...end, attempt: at + 1 }));

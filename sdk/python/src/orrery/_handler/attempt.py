@@ -585,9 +585,18 @@ class Attempt:
     def notify(self, fields: dict[str, Any]) -> None:
         """Sends a report whose verdict nobody waits for."""
         with self.lock:
-            if not (self._ended or self.is_suspended or self.is_repeating):
+            if not (self._ended or self.is_suspended or self._is_muted(fields["kind"])):
                 self.note_report(fields)
                 self._session.report(Report(self.token, fields))
+
+    def _is_muted(self, kind: str) -> bool:
+        """A long replay needs its progress to outlast the idle timeout."""
+        if not self.is_repeating:
+            return False
+        if kind != "progress" or "idleTimeoutMs" not in self.data or self.is_trial:
+            return True
+        idle_seconds: float = self.data["idleTimeoutMs"] / 1000
+        return time.monotonic() - self.began_at < min(1, idle_seconds / 10)
 
     def note_status(self, text: str, is_repeated: bool) -> None:
         """`is_repeated`: an earlier attempt has set it here, perhaps in a step that is skipped."""
