@@ -271,7 +271,8 @@ export abstract class Drawer {
     const body = this.block({ ...place, failing });
     const cleanup = { ...place, depth: 0, failing: 0 };
     const isRead = !statementsOf(body).some(({ op }) => op === "all");
-    const caught: Catch | undefined = then && { body: this.block(cleanup, 0, 1), then, isRead };
+    const inCatch = mayEscape ? cleanup : { ...place, depth: 0 };
+    const caught: Catch | undefined = then && { body: this.block(inCatch, 0, 1), then, isRead };
     return {
       op: "try",
       body,
