@@ -265,7 +265,7 @@ class Draw {
   }
 
   /** `steps`: the chance that it is a step. */
-  #charging(name: string, charge: Charge, steps: number): Action {
+  #charging(name: string, charge: Charge, steps = 0.25): Action {
     const hasUndo = this.random.chance(this.shares.undos);
     return this.random.chance(steps)
       ? { kind: "step", charge, hasUndo }
