@@ -109,9 +109,12 @@ Deno.test("with a clock that is far ahead, a repetition finds its job, but creat
 });
 
 Deno.test("a clock that is behind costs one request, and no attempt", async () => {
-  using node = setup({ aheadMs: -60 * MINUTE_MS, attempts: 1 });
-  for (const payload of [1, 2]) await node.client.submit("work", payload);
-  assert.deepEqual(node.statuses, [503, 202, 202]);
+  const before1970 = -2 * startMs;
+  for (const aheadMs of [-60 * MINUTE_MS, before1970]) {
+    using node = setup({ aheadMs, attempts: 1 });
+    for (const payload of [1, 2]) await node.client.submit("work", payload);
+    assert.deepEqual(node.statuses, [503, 202, 202]);
+  }
 });
 
 Deno.test("the generated id of an unknown outcome creates no second job; an id of the user's own is free", async () => {

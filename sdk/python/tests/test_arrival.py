@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from orrery._protocol.arrival import LATE
+from orrery._protocol.arrival import LATE, Arrival
 from orrery._protocol.http import Response, Transport
 from orrery._protocol.tls import TlsSettings
 
@@ -30,3 +30,10 @@ def test_it_follows_the_nodes_clock_once_that_has_refused_ours(
     monkeypatch.setattr(time, "monotonic", lambda: 5)
     assert [transport.send("POST", "/job", b"{}", 30).status for _ in range(2)] == [202, 202]
     assert sent == ["1120000", *deadlines]
+
+
+def test_a_clock_before_1970_gives_a_deadline_that_a_node_can_read(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr(time, "time", lambda: -86_400)
+    assert Arrival().header() == {"arrive-by": "120000"}

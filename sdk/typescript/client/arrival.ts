@@ -19,7 +19,7 @@ export class Arrival {
   header(path: string): string | undefined {
     if (!SUBMISSIONS.has(path)) return undefined;
     const nowMs = this.#originMs === undefined ? Date.now() : this.#originMs + performance.now();
-    return String(Math.floor(nowMs) + ALLOWED_MS);
+    return String(Math.max(0, Math.floor(nowMs)) + ALLOWED_MS);
   }
 
   /** Takes the refusal of a late request, and returns the header with which to send it again. */

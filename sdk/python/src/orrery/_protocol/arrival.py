@@ -21,7 +21,7 @@ class Arrival:
 
     def header(self) -> dict[str, str]:
         now = time.time() if self._origin is None else self._origin + time.monotonic()
-        return {"arrive-by": str(int((now + _ALLOWED_SECONDS) * 1_000))}
+        return {"arrive-by": str(int((max(0, now) + _ALLOWED_SECONDS) * 1_000))}
 
     def after(self, problem: Mapping[str, Any]) -> dict[str, str]:
         """Takes the refusal of a late request. Returns the header with which to send it again."""
