@@ -136,9 +136,7 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   // Also without a handlers folder: the other nodes wait for it.
   parts.declarations.loaded(parts.executor.handlers());
   front.setReason("ordered queues: their older jobs get their places");
-  const older = await orUndo(
-    untilReachable(options, () => readOlderPlaces(parts, parts.services.jobs)),
-  );
+  const older = await orUndo(untilReachable(options, () => readOlderPlaces(parts)));
   const gateway = gatewayOf(parts, { url: served.url, options });
   const traced = options.traces?.tracing.serve(gateway.fetch) ?? gateway.fetch;
   // Polls and heartbeats would drown all other traces. Attempts have their own spans.

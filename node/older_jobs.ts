@@ -6,7 +6,7 @@
  * Not here: the API, which refuses that change instead (gateway/queues/late_order.ts).
  * @module
  */
-import { laneOfJob } from "../actors/job/codec.ts";
+import { JOB_KIND, label, laneOfJob } from "../actors/job/codec.ts";
 import { ownJob } from "../actors/job/ownership.ts";
 import type { JobState } from "../actors/job/state.ts";
 import { isChildId } from "../actors/job/submitting/child_ids.ts";
@@ -17,20 +17,19 @@ import { isOlderThanOrder, keyIdOf, ticketOfOlderJob } from "../actors/order/tur
 import { retry } from "../runtime/async.ts";
 import { Fault } from "../runtime/fault.ts";
 import { type ActorId, actorId } from "../runtime/ids.ts";
-import { STORE_RETRY_MAX_MS } from "../runtime/limits.ts";
+import { FIND_LIMIT_MAX, STORE_RETRY_MAX_MS } from "../runtime/limits.ts";
+import { hasKey } from "../runtime/snapshot.ts";
+import type { FindQuery, FoundPage } from "../runtime/store/port.ts";
 import { UnreadableRecord } from "../runtime/unreadable.ts";
 import { mapConcurrently } from "../services/jobs/concurrently.ts";
-import type { JobRecord } from "../services/jobs/requests.ts";
-import type { JobPage, JobService } from "../services/jobs/service.ts";
+import { readEach } from "../services/jobs/read_each.ts";
 import type { Assembly } from "./assembly.ts";
 
 const UNFINISHED = ["running", "pending", "retrying", "scheduled"] as const;
-const PAGE_JOBS = 200;
 const JOIN_PLACES_MAX = 4 * PAGE_PLACES;
 const KEYS_AT_ONCE = 16;
 
 type Parts = Pick<Assembly, "system" | "store" | "clock" | "queues">;
-type Jobs = Pick<JobService, "list">;
 
 /** By the ids of their keys. */
 export type OlderPlaces = ReadonlyMap<ActorId, readonly Place[]>;
@@ -44,13 +43,12 @@ interface OlderJob {
 }
 
 /** Needs the queues' stored settings. Rejects with `Fault`. */
-export async function readOlderPlaces(parts: Parts, jobs: Jobs): Promise<OlderPlaces> {
+export async function readOlderPlaces(parts: Parts): Promise<OlderPlaces> {
   const byKey = new Map<ActorId, OlderJob[]>();
   for (const { name, perKey, followsConfiguration } of parts.queues.all()) {
-    if (!perKey.ordered || !followsConfiguration || !await hasOlderJobs(jobs, name)) continue;
+    if (!perKey.ordered || !followsConfiguration || !await hasOlderJobs(parts, name)) continue;
     for (const state of UNFINISHED) {
-      for await (const record of each(jobs, { queue: name, state }, "oldest")) {
-        const [id, { job }] = [actorId(record.id), record];
+      for await (const [id, job] of keyedJobs(parts, { queue: name, state, order: "oldest" })) {
         if (!isOlderThanOrder(job)) continue;
         const [ticket, lane, caller] = [ticketOfOlderJob(job), laneOfJob(job), callerOf(id, job)];
         const older = { id, ticket, lane, caller, createdAtMs: job.createdAtMs };
@@ -86,28 +84,37 @@ export async function joinOlderPlaces(parts: Parts, places: OlderPlaces): Promis
 }
 
 /** Reads back only as far as a job that was created in order: those before it have got their places then. */
-async function hasOlderJobs(jobs: Jobs, queue: string): Promise<boolean> {
-  let orderedAtMs = -Infinity;
+async function hasOlderJobs(parts: Parts, queue: string): Promise<boolean> {
+  let fromMs = 0;
   for (const state of UNFINISHED) {
-    for await (const { job } of each(jobs, { queue, state }, "newest")) {
-      if (job.createdAtMs <= orderedAtMs) break;
+    for await (const [, job] of keyedJobs(parts, { queue, state, order: "newest", fromMs })) {
       if (isOlderThanOrder(job)) return true;
-      if (job.turn || job.spec.keyOrigin === "submitter") orderedAtMs = job.createdAtMs;
+      if (!job.turn && job.spec.keyOrigin !== "submitter") continue;
+      fromMs = job.createdAtMs + 1;
+      break;
     }
   }
   return false;
 }
 
-async function* each(
-  jobs: Jobs,
-  filter: { readonly queue: string; readonly state: JobState["state"] },
-  order: "newest" | "oldest",
-): AsyncGenerator<JobRecord> {
+/** Of jobs without a key, it reads only the indexes. */
+async function* keyedJobs(
+  { system }: Parts,
+  { queue, state, ...range }: Pick<FindQuery, "order" | "fromMs"> & {
+    readonly queue: string;
+    readonly state: JobState["state"];
+  },
+): AsyncGenerator<readonly [ActorId, JobState]> {
+  const labels = [label.state(state), label.queue(queue)];
+  const query = { ...range, kind: JOB_KIND, labels, limit: FIND_LIMIT_MAX, indexOnly: true };
   let cursor: string | null = null;
   do {
-    const query = { filter, order, limit: PAGE_JOBS };
-    const page: JobPage = await jobs.list({ ...query, ...(cursor !== null && { cursor }) });
-    yield* page.records;
+    const page: FoundPage = await system.find({ ...query, ...(cursor !== null && { cursor }) });
+    const ids = page.snapshots.filter(({ index }) => hasKey(index.lane)).map(({ id }) => id);
+    for await (const stored of readEach(system, ids)) {
+      const job = ownJob(stored, {});
+      if (job?.finishedAtMs === null && job.spec.queue === queue) yield [stored.id, job];
+    }
     cursor = page.cursor;
   } while (cursor !== null);
 }

@@ -144,7 +144,7 @@ export function makeWorld({ handlers, config: given, startMs, ...parts }: TestPa
   );
   const restart = async () => {
     await node.host.readSettings();
-    const joined = joinOlderPlaces(node, await readOlderPlaces(node, services.jobs));
+    const joined = joinOlderPlaces(node, await readOlderPlaces(node));
     system.start();
     await joined;
   };

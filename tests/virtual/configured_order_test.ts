@@ -108,21 +108,23 @@ Deno.test("an older job that is moved before its turn doesn't hold up its former
   assert.deepEqual(ran, ["first", "newer"]);
 });
 
-Deno.test("a node's start doesn't read the backlog of a queue that was ordered already", async () => {
-  const { start, store } = deployment();
-  const before = start(true);
-  const job = { name: "work", delay: "1d", ...KEY };
-  await before.client.submitMany(Array.from({ length: 900 }, () => job));
-  let read = 0;
-  const find = store.find.bind(store);
-  store.find = async (query) => {
-    const page = await find(query);
-    read += page.snapshots.length;
-    return page;
-  };
-  await start(true).client.submit("work", null, KEY);
-  assert.ok(read < 450, `${read} were read`);
-});
+for (const [title, key] of [["with keys", KEY], ["without keys", {}]] as const) {
+  Deno.test(`a node's start doesn't load an ordered queue's backlog ${title}`, async () => {
+    const { start, store } = deployment();
+    const job = { name: "work", delay: "1d", ...key };
+    await start(true).client.submitMany(Array.from({ length: 900 }, () => job));
+    let loaded = 0;
+    const [find, load] = [store.find.bind(store), store.load.bind(store)];
+    store.find = async (query) => {
+      const page = await find(query);
+      if (!query.indexOnly) loaded += page.snapshots.length;
+      return page;
+    };
+    store.load = (ids, options) => (loaded += ids.length, load(ids, options));
+    await start(true).client.submit("work", null, KEY);
+    assert.ok(loaded < 450, `${loaded} were loaded`);
+  });
+}
 
 Deno.test("an older job that runs on another node goes on, and has the turn", async () => {
   const ran: unknown[] = [];
@@ -138,7 +140,7 @@ Deno.test("an older job that runs on another node goes on, and has the turn", as
   const ordered = { ...settings, perKey: { ...settings.perKey, ordered: true } };
   const queues = new QueueSettingsCache([{ ...ordered, followsConfiguration: true }], []);
   const parts = { ...world, queues };
-  await joinOlderPlaces(parts, await readOlderPlaces(parts, world.jobs));
+  await joinOlderPlaces(parts, await readOlderPlaces(parts));
   await world.jobs.setQueue(ordered);
   const newer = await client.submit("work", "newer", KEY);
   assert.equal((await newer.get()).waiting?.blockedBy, older.id);
