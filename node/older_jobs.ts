@@ -3,6 +3,7 @@
  *
  * Intuition: such a job's ticket follows from the job, and it takes that ticket when its key calls it (order.T11). So
  * only the keys are written to, and any node may do it again. Until that is done, the node wakes and accepts nothing.
+ * The store records for which queues it is done, so that later starts don't read through their backlogs.
  * Not here: the API, which refuses that change instead (gateway/queues/late_order.ts).
  * @module
  */
@@ -15,6 +16,7 @@ import { joinKey } from "../actors/order/join_driver.ts";
 import { PAGE_PLACES, type Place } from "../actors/order/page.ts";
 import { isOlderThanOrder, keyIdOf, ticketOfOlderJob } from "../actors/order/turns.ts";
 import { retry } from "../runtime/async.ts";
+import { reportIfBug } from "../runtime/caught_bug.ts";
 import { Fault } from "../runtime/fault.ts";
 import { type ActorId, actorId } from "../runtime/ids.ts";
 import { FIND_LIMIT_MAX, STORE_RETRY_MAX_MS } from "../runtime/limits.ts";
@@ -24,15 +26,18 @@ import { UnreadableRecord } from "../runtime/unreadable.ts";
 import { mapConcurrently } from "../services/jobs/concurrently.ts";
 import { readEach } from "../services/jobs/read_each.ts";
 import type { Assembly } from "./assembly.ts";
+import { readFact, writeFact } from "./joining/store_facts.ts";
 
 const UNFINISHED = ["running", "pending", "retrying", "scheduled"] as const;
 const JOIN_PLACES_MAX = 4 * PAGE_PLACES;
 const KEYS_AT_ONCE = 16;
 
-type Parts = Pick<Assembly, "system" | "store" | "clock" | "queues">;
+type Parts = Pick<Assembly, "system" | "store" | "clock" | "queues" | "shards">;
 
 /** By the ids of their keys. */
 export type OlderPlaces = ReadonlyMap<ActorId, readonly Place[]>;
+
+type Range = Pick<FindQuery, "fromMs"> & { readonly pagesMax?: number };
 
 interface OlderJob {
   readonly id: ActorId;
@@ -42,11 +47,19 @@ interface OlderJob {
   readonly caller: ActorId | undefined;
 }
 
-/** Needs the queues' stored settings. Rejects with `Fault`. */
+/** Also records which queues have none. Needs the queues' stored settings. Rejects with `Fault`. */
 export async function readOlderPlaces(parts: Parts): Promise<OlderPlaces> {
   const byKey = new Map<ActorId, OlderJob[]>();
-  for (const { name, perKey, followsConfiguration } of parts.queues.all()) {
-    if (!perKey.ordered || !followsConfiguration || !await hasOlderJobs(parts, name)) continue;
+  const { value, atMs } = await readFact(parts.store, "ordered-queues");
+  const recorded = new Set(value.split(" "));
+  const inOrder: string[] = [];
+  for (const name of orderedQueues(parts)) {
+    // Since then, a node may have run without the setting: one of 0.10.0, or one that had started before.
+    const range = recorded.has(name) ? { fromMs: atMs, pagesMax: 1 } : {};
+    if (!await hasOlderJobs(parts, name, range)) {
+      inOrder.push(name);
+      continue;
+    }
     for (const state of UNFINISHED) {
       for await (const [id, job] of keyedJobs(parts, { queue: name, state, order: "oldest" })) {
         if (!isOlderThanOrder(job)) continue;
@@ -56,6 +69,7 @@ export async function readOlderPlaces(parts: Parts): Promise<OlderPlaces> {
       }
     }
   }
+  await record(parts, inOrder);
   const places = await mapConcurrently([...byKey], async ([key, older]) => {
     const line = await childrenFirst(parts, await inOrderOfAcceptance(parts, older));
     return [key, line.map(({ id, ticket }): Place => [id, ticket])] as const;
@@ -80,17 +94,32 @@ export async function joinOlderPlaces(parts: Parts, places: OlderPlaces): Promis
       });
     }
   }, KEYS_AT_ONCE);
+  await record(parts, orderedQueues(parts)).catch(reportIfBug); // Otherwise the next start does it again.
   resume();
 }
 
+function orderedQueues({ queues }: Parts): string[] {
+  return queues.all().filter((one) => one.perKey.ordered && one.followsConfiguration)
+    .map(({ name }) => name);
+}
+
+/** Rejects with `Fault`. */
+async function record({ store, clock, shards }: Parts, queues: readonly string[]): Promise<void> {
+  const value = queues.toSorted().join(" ");
+  for (;;) {
+    const { value: stored, next } = await readFact(store, "ordered-queues");
+    if (stored === value) return;
+    await writeFact(store, { value, atMs: clock.wallMs(), next }, shards);
+  }
+}
+
 /** Reads back only as far as a job that was created in order: those before it have got their places then. */
-async function hasOlderJobs(parts: Parts, queue: string): Promise<boolean> {
-  let fromMs = 0;
+async function hasOlderJobs(parts: Parts, queue: string, range: Range): Promise<boolean> {
   for (const state of UNFINISHED) {
-    for await (const [, job] of keyedJobs(parts, { queue, state, order: "newest", fromMs })) {
+    for await (const [, job] of keyedJobs(parts, { ...range, queue, state, order: "newest" })) {
       if (isOlderThanOrder(job)) return true;
       if (!job.turn && job.spec.keyOrigin !== "submitter") continue;
-      fromMs = job.createdAtMs + 1;
+      range = { ...range, fromMs: job.createdAtMs + 1 };
       break;
     }
   }
@@ -100,7 +129,7 @@ async function hasOlderJobs(parts: Parts, queue: string): Promise<boolean> {
 /** Of jobs without a key, it reads only the indexes. */
 async function* keyedJobs(
   { system }: Parts,
-  { queue, state, ...range }: Pick<FindQuery, "order" | "fromMs"> & {
+  { queue, state, pagesMax = Infinity, ...range }: Range & Pick<FindQuery, "order"> & {
     readonly queue: string;
     readonly state: JobState["state"];
   },
@@ -116,7 +145,7 @@ async function* keyedJobs(
       if (job?.finishedAtMs === null && job.spec.queue === queue) yield [stored.id, job];
     }
     cursor = page.cursor;
-  } while (cursor !== null);
+  } while (cursor !== null && --pagesMax > 0);
 }
 
 /** Only the due index knows the order of jobs from the same millisecond. One that isn't in it has begun. */

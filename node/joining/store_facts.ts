@@ -23,7 +23,7 @@ export interface Fact {
 /** Rejects with a `Fault`. */
 export async function readFact(
   store: Pick<Store, "load">,
-  name: "cluster-name" | "keys-required",
+  name: "cluster-name" | "keys-required" | "ordered-queues",
 ): Promise<Fact> {
   let last = { value: "", atMs: 0 };
   for (let n = 1;; n++) {

@@ -108,23 +108,54 @@ Deno.test("an older job that is moved before its turn doesn't hold up its former
   assert.deepEqual(ran, ["first", "newer"]);
 });
 
-for (const [title, key] of [["with keys", KEY], ["without keys", {}]] as const) {
-  Deno.test(`a node's start doesn't load an ordered queue's backlog ${title}`, async () => {
+const BACKLOGS = {
+  "with keys": { key: KEY, wasOrdered: true },
+  "without keys": { key: {}, wasOrdered: true },
+  "that an earlier start has given places": { key: KEY, wasOrdered: false },
+};
+
+for (const [title, { key, wasOrdered }] of Object.entries(BACKLOGS)) {
+  Deno.test(`a node's start doesn't read through a backlog ${title}`, async () => {
     const { start, store } = deployment();
     const job = { name: "work", delay: "1d", ...key };
-    await start(true).client.submitMany(Array.from({ length: 900 }, () => job));
-    let loaded = 0;
-    const [find, load] = [store.find.bind(store), store.load.bind(store)];
+    await start(wasOrdered).client.submitMany(Array.from({ length: 1_200 }, () => job));
+    if (!wasOrdered) await start(true).client.queues.get("default");
+    let read = 0;
+    const find = store.find.bind(store);
     store.find = async (query) => {
       const page = await find(query);
-      if (!query.indexOnly) loaded += page.snapshots.length;
+      read += page.snapshots.length;
       return page;
     };
-    store.load = (ids, options) => (loaded += ids.length, load(ids, options));
     await start(true).client.submit("work", null, KEY);
-    assert.ok(loaded < 450, `${loaded} were loaded`);
+    assert.ok(read < 600, `${read} were read`);
   });
 }
+
+Deno.test("a queue that is ordered for the second time has older jobs again, below any others", async () => {
+  const { start, ran } = deployment();
+  await start(true).client.queues.get("default");
+  const before = start(false);
+  await before.client.submit("work", "older", { ...KEY, delay: "2h" });
+  await before.pass("1s");
+  const plain = { name: "work", delay: "1d" };
+  await before.client.submitMany(Array.from({ length: 600 }, () => plain));
+  const { client, pass } = start(true);
+  await client.submit("work", "newer", KEY);
+  await pass("2h");
+  assert.deepEqual(ran, ["older", "newer"]);
+});
+
+Deno.test("a start finds the jobs of a node that hasn't recorded that it keeps no order", async () => {
+  const { start, ran, store } = deployment();
+  await start(true).client.queues.get("default");
+  const unaware = commandNode({}, {}, { store, startMs: Date.parse("2027-01-10T13:30:00Z") });
+  await unaware.client.submit("work", "older", { ...KEY, delay: "1h" });
+  const { client, pass } = start(true);
+  await client.submit("work", "newer", KEY);
+  await pass("1h");
+  assert.deepEqual(ran, ["older", "newer"]);
+});
 
 Deno.test("an older job that runs on another node goes on, and has the turn", async () => {
   const ran: unknown[] = [];
@@ -139,7 +170,7 @@ Deno.test("an older job that runs on another node goes on, and has the turn", as
   const settings = await world.jobs.queue("default");
   const ordered = { ...settings, perKey: { ...settings.perKey, ordered: true } };
   const queues = new QueueSettingsCache([{ ...ordered, followsConfiguration: true }], []);
-  const parts = { ...world, queues };
+  const parts = { ...world, queues, shards: 1 };
   await joinOlderPlaces(parts, await readOlderPlaces(parts));
   await world.jobs.setQueue(ordered);
   const newer = await client.submit("work", "newer", KEY);
