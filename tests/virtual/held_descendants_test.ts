@@ -1,7 +1,9 @@
 /** A job that would fail waits for a person to settle the held jobs below it. */
 import assert from "node:assert/strict";
+import type { JobMessage } from "../../actors/job/messages.ts";
 import type { HandlerContext, JobDefinition } from "../../mod.ts";
 import { createTestNode } from "../../testing.ts";
+import { rerunNode } from "../support/rerun_node.ts";
 import { fatal, type Run } from "../support/workflow_node.ts";
 
 const HOLD = { attempts: 1, exhausted: "hold" } as const;
@@ -218,4 +220,55 @@ Deno.test("a retry lets such a job go on without any undo", async () => {
     await pass();
     assert.deepEqual([(await order.get()).state, state.done], ["completed", ["charge", "mail"]]);
   }
+});
+
+/** `main` fails for `stock`, and no job has heard by then of the held `charge`. With `staysDeaf`, none ever does. */
+async function failedUnaware(depth: number, { staysDeaf = false } = {}) {
+  const terms = { isDeaf: true, isDown: true };
+  const { world, client, start, pass, done } = rerunNode({}, ({ step }) => ({
+    void: () => void done.push("void"),
+    refund: () => void done.push("refund"),
+    charge: (ctx) =>
+      step(ctx, "charge", { work: () => terms.isDown && Promise.reject(fatal("no")) }),
+    pay: (ctx, depth: number) =>
+      depth === 2
+        ? ctx.call("charge", null, { undo: "refund", retry: HOLD })
+        : ctx.call("pay", depth - 1),
+    async stock(ctx) {
+      await ctx.sleep("1m");
+      terms.isDeaf = staysDeaf;
+      throw fatal("sold out");
+    },
+    async main(ctx) {
+      await ctx.step("book", () => 1, { undo: "void" });
+      await Promise.all([ctx.call("pay", depth), ctx.call("stock")]);
+    },
+  }));
+  const { router } = world.system;
+  const send = router.send.bind(router);
+  router.send = (to, envelope, settle) =>
+    terms.isDeaf && (envelope.message as JobMessage).kind === "holds-below"
+      ? settle({ kind: "missing" })
+      : send(to, envelope, settle);
+  await start();
+  await pass("1h");
+  terms.isDown = false;
+  const { id, state } = (await client.jobs({ name: "charge" })).jobs[0]!;
+  return { payment: client.job(id), state, done, pass };
+}
+
+for (const way of ["complete", "retry", "cancel"] as const) {
+  for (const depth of [2, 3]) {
+    Deno.test(`a failure before the news of a hold at depth ${depth} undoes nothing before the ${way}`, async () => {
+      const { payment, state, done, pass } = await failedUnaware(depth);
+      assert.deepEqual([done, state], [["charge"], "retrying"]);
+      await (way === "complete" ? payment.complete("seen") : payment[way]());
+      await pass("1h");
+      assert.deepEqual(done, SETTLED[way]);
+    });
+  }
+}
+
+Deno.test("a job that a failure has cancelled unaware leaves the held job below it", async () => {
+  assert.equal((await failedUnaware(3, { staysDeaf: true })).state, "retrying");
 });

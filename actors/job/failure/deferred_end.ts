@@ -7,7 +7,8 @@
  * Intuition: its end would cancel the held job, and set off undos, ancestors and compensations, although nobody knows
  * that job's outcome. So it stops as a held job does, and gives its children up instead of cancelling them. A child that
  * is given up is cancelled only if nothing is in doubt in it or below it. Calls are marked when they lead to a job that
- * holds, so all other jobs end in one commit.
+ * holds, so all other jobs end in one commit. A job that fails before such a mark arrives gives that call up too, and
+ * its undos wait.
  *
  * Invariants: job.DE1. A failure cancels no job that is held, or that holds and has an attempt in doubt. A user's
  * cancellation and a deadline still do. job.DE2. A deferred job starts neither an attempt nor a child, and for users'

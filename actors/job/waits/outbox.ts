@@ -190,10 +190,9 @@ export function withChildNews(
   if (left.leftChildren !== undefined) news = { ...news, fill: id };
   const changed = withState(step, waits === undefined ? left : { ...left, waits });
   if (news === undefined) return changed;
-  // The retry of a child reads its parent, too.
-  const readsLarge = news.retry
-    ? hasLargeChild(waits) || largeInputChars(job.spec) > 0
-    : news.cancel && hasLargeChild(before.waits);
+  // The retry or cancellation of a child reads its parent, too.
+  const readsLarge = (news.retry ?? news.cancel) &&
+    (hasLargeChild(news.retry ? waits : before.waits) || largeInputChars(job.spec) > 0);
   if (readsLarge) news = { ...news, readsLarge };
   return withInserts(changed, [draftOfChildNews({ from: id, nowMs, version }, news)]);
 }
@@ -228,7 +227,8 @@ function withStayingErrorLogged(step: JobStep, { error }: JobState, nowMs: numbe
   if (childId === undefined) return step;
   const line =
     `${new Date(nowMs).toISOString()} the child job ${childId} is not retried, because ` +
-    "the handler has dealt with its error. To run it again, retry this job with fromStart: true, which gives all its work new idempotency keys";
+    "the handler has dealt with its error. To run it again, retry this job with --from-step and " +
+    "the name of that call, or of the first step that was undone since";
   const texts = [...step.carries?.lines?.texts ?? [], line];
   return { ...step, carries: { ...step.carries, lines: { stream: LOG_STREAM, texts } } };
 }

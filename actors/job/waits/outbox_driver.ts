@@ -39,7 +39,8 @@ import {
 } from "./outbox.ts";
 import { isRetrying, pacesOf } from "./pace.ts";
 import { verdictOn } from "./handled.ts";
-import { deferredEndOf, hasGivenUp, isExhausted } from "../failure/hold.ts";
+import { callsHoldingJob, deferredEndOf, hasGivenUp, isExhausted } from "../failure/hold.ts";
+import { fanOutOfItem } from "../submitting/child_ids.ts";
 import { isHeldParent } from "./held_parent.ts";
 import { readItems, readRepairedItems } from "./repair_driver.ts";
 import { type ChildEnd, fanOutJournalsOf, isUndoing, type Vacancy } from "./state.ts";
@@ -111,7 +112,7 @@ export class ChildNewsDriver {
   /** Rejects if it has to be repeated. */
   async #tell(id: ActorId, items: readonly Item[]): Promise<void> {
     for (const item of items) {
-      if (item.kind === "cancel") await this.#send(id, CANCEL);
+      if (item.kind === "cancel") await this.#endWithParent(id);
       else if (item.kind === "revoke") await this.#revokeChildren(id, item.stopLine);
       else if (item.kind === "retry") await this.#retry(id, item);
       else if (item.kind === "judged") await this.#judge(id, item);
@@ -153,6 +154,42 @@ export class ChildNewsDriver {
       await this.#send(id, { kind: "judged", handled });
       told = handled;
     }
+  }
+
+  /** An ancestor may have failed before it heard of a job that holds, which must outlast that too (job.DE1). */
+  async #endWithParent(id: ActorId): Promise<void> {
+    const job = await this.#read(id);
+    const parent = job?.finishedAtMs === null ? await this.#parentOf(job) : undefined;
+    const own = fanOutOfItem(id) ?? id;
+    const leadsToHold = parent !== undefined && (
+      parent.state === "failed" && await this.#markCalls(id, job!) ||
+      callsHoldingJob(job!.waits) ||
+      parent.waits?.open.some(({ child, holds }) => holds && child === own)
+    );
+    await this.#send(id, leadsToHold && await this.#hasEndedByFailure(parent) ? GIVE_UP : CANCEL);
+  }
+
+  /** Does for all jobs below this one what their news would. Tells whether one of them holds. */
+  async #markCalls(id: ActorId, job: JobState): Promise<boolean> {
+    let holds = isExhausted(job) || callsHoldingJob(job.waits);
+    for (const child of attachedChildrenOf(job.waits)) {
+      const below = await this.#read(child);
+      if (below?.finishedAtMs !== null || !await this.#markCalls(child, below)) continue;
+      await this.#send(id, { kind: "holds-below", child });
+      holds = true;
+    }
+    return holds;
+  }
+
+  async #hasEndedByFailure(job: JobState | undefined): Promise<boolean> {
+    if (job === undefined) return false;
+    return job.state === "cancelled" && job.cancelledBy === BY_PARENT
+      ? await this.#hasEndedByFailure(await this.#parentOf(job))
+      : job.state === "failed" || deferredEndOf(job) !== undefined;
+  }
+
+  async #parentOf({ spec: { submittedBy } }: JobState): Promise<JobState | undefined> {
+    return submittedBy && await this.#read(submittedBy);
   }
 
   /** Entries are told in any order, so the parent is read now. */
@@ -340,7 +377,7 @@ export class ChildNewsDriver {
     const parent = await this.#read(parentId);
     const hasEnded = parent?.finishedAtMs !== null || parent.run !== before?.run;
     if (awaited.detached) return;
-    if (hasEnded) await this.#send(id, CANCEL);
+    if (hasEnded) await this.#endWithParent(id);
     else if (deferredEndOf(parent)) await this.#send(id, GIVE_UP);
   }
 
