@@ -11,7 +11,7 @@
  */
 import { withoutKey } from "../../actors/job/attempt/keys.ts";
 import { isMarker, waitId, type WaitKey } from "../../actors/job/attempt/waits.ts";
-import { isExhausted } from "../../actors/job/failure/hold.ts";
+import { hasGivenUp, isExhausted } from "../../actors/job/failure/hold.ts";
 import { ownJob } from "../../actors/job/ownership.ts";
 import type { JobState } from "../../actors/job/state.ts";
 import {
@@ -184,7 +184,7 @@ function standingInWait(child: JobState, wait: OpenWait, parent: JobState): Stan
   if (parent.state === "completed") return wait.detached ? "own" : "handled";
   // (waits.W9)
   const isNoOutcome = child.state === "cancelled" &&
-    (child.cancelledBy === BY_PARENT || parent.finishedAtMs !== null);
+    (child.cancelledBy === BY_PARENT || hasGivenUp(parent));
   return beganAgainSince(wait, child) || isNoOutcome ? "awaited" : "untold";
 }
 

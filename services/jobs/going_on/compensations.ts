@@ -89,11 +89,14 @@ export function refusalOfCompensation(
   { id, job, failed, later }: Compensation,
 ): Unmet {
   const [cause, work] = [failed, later].map(({ name }) => JSON.stringify(withoutKey(name)));
+  const doubt = later.delivered && later.last?.error === undefined
+    ? ""
+    : `. ${work} has not completed: if it stands in for ${cause}, first make sure that it had no effect`;
   const text = (who: string, whom: string) =>
     `${who} got the error of ${cause} and then began ${work}, which may be a compensation, so a ` +
     `retry could build on work that was taken back. If ${work} undid nothing, retry ${whom} with ` +
     `--from-step ${cause} --only-failed. Otherwise rerun it with --from-step and the first step ` +
-    "that was undone, which gives the completed work from there on new idempotency keys";
+    "that was undone, which gives the completed work from there on new idempotency keys" + doubt;
   const other = (which: string, whom: string) => text(`this retry would run ${which}, which`, whom);
   const [why, general] = id === subject.id ? [text("it", "it"), text("it", "it")] : [
     other(`the job ${id}`, `the job ${id}`),

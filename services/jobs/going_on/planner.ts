@@ -13,6 +13,7 @@
  * @module
  */
 import { retry } from "../../../actors/job/commands/retry.ts";
+import { deferredEndOf, hasGivenUp, isExhausted } from "../../../actors/job/failure/hold.ts";
 import type { FailedJob } from "../../../actors/job/messages.ts";
 import { isOwn, ownJob } from "../../../actors/job/ownership.ts";
 import type { JobState } from "../../../actors/job/state.ts";
@@ -83,7 +84,8 @@ export const PLAN_WARNINGS = {
     "their other failed children and items run too",
   forbidden:
     "an ancestor that has failed for this job stays failed, because the key may not run it",
-  compensation: "an ancestor has failed for this job and then begun other work, which may be a " +
+  compensation:
+    "an ancestor has failed for this job, but it or another child has begun work that may be a " +
     "compensation, so it doesn't go on by itself. Retry that ancestor, which names the ways past it",
   undone: "an ancestor has undone steps that ran beside this job, so it doesn't go on by itself. " +
     "When this job has completed, rerun that ancestor from its first undone step",
@@ -95,6 +97,7 @@ export class Planner {
   readonly #below = new Map<ActorId, Promise<FanOuts>>();
   readonly #compensations = new Map<ActorId, Promise<Compensation | undefined>>();
   readonly #compensationsFrom = new Map<ActorId, Promise<Compensation | undefined>>();
+  readonly #beside = new Map<ActorId, Promise<Compensation | undefined>>();
   readonly #undoers: Undoers;
   readonly #refusals = new Map<ActorId, Promise<Unmet | undefined>>();
 
@@ -221,7 +224,8 @@ export class Planner {
       if (parent!.id === end) return line();
       const base = fanOutOfItem(child.id);
       if (base !== undefined && (await this.#repairOf(parent!))?.base !== base) return line();
-      const compensation = await this.#compensationOf(parent!);
+      const compensation = await this.#compensationOf(parent!) ??
+        await this.#compensationBeside(child, parent!);
       if (compensation) return line({ compensation });
       all.push(parent!);
     }
@@ -230,6 +234,13 @@ export class Planner {
   #compensationOf(subject: Subject): Promise<Compensation | undefined> {
     const read = () => readCompensation(this.system, subject);
     return this.#compensations.getOrInsertComputed(subject.id, read);
+  }
+
+  /** A parent waits for the repair of its causes (services.GO3), but retries the children that have ended with it. */
+  #compensationBeside(child: Subject, { id, job }: Subject): Promise<Compensation | undefined> {
+    const ended = endedChildrenOf(job);
+    const read = () => this.#compensationAmong(ended.filter((other) => other !== child.id));
+    return ended.includes(child.id) ? read() : this.#beside.getOrInsertComputed(id, read);
   }
 
   /** That of this job, or of a child that its retry would run, at any depth. None, if its undos rule out a retry. */
@@ -250,7 +261,8 @@ export class Planner {
   async #compensationAmong(ids: readonly ActorId[]): Promise<Compensation | undefined> {
     for await (const stored of readEach(this.system, ids)) {
       const job = ownJob(stored, this.terms.onBehalfOf ?? {});
-      const found = job?.waits && await this.#compensationFrom({ id: stored.id, job });
+      const found = job?.waits && !staysHeld(job) &&
+        await this.#compensationFrom({ id: stored.id, job });
       if (found) return found;
     }
   }
@@ -315,8 +327,16 @@ export class Planner {
 
 /** Those that it has failed for, and those that have ended with it (waits.W12). */
 function retriedChildrenOf(job: JobState): ActorId[] {
-  const ended = job.finishedAtMs === null ? [] : childrenOf(job.waits).map(({ id }) => id);
-  return [...causesOf(job).map(({ child }) => child!), ...ended];
+  return [...causesOf(job).map(({ child }) => child!), ...endedChildrenOf(job)];
+}
+
+function endedChildrenOf(job: JobState): ActorId[] {
+  return hasGivenUp(job) ? childrenOf(job.waits).map(({ id }) => id) : [];
+}
+
+/** Its parent's retry doesn't run it (job.EX1). */
+function staysHeld(job: JobState): boolean {
+  return isExhausted(job) && deferredEndOf(job)?.as !== "cancelled";
 }
 
 function deeper(stops: readonly Stop[], by: number): Stop[] {
