@@ -22,10 +22,10 @@ export const RERUN_CHOICES = /** @type {const} */ ({
 /**
  * Opens it, and says how it went.
  * @param {string} id
- * @param {Pick<api.TimelineEntry, "name" | "turn"> & {onlyFailed?: true}} step
+ * @param {Pick<api.TimelineEntry, "kind" | "name" | "turn"> & {onlyFailed?: true}} step
  * @param {() => unknown} load
  */
-export async function rerunFrom(id, { name, turn, onlyFailed }, load) {
+export async function rerunFrom(id, { kind, name, turn, onlyFailed }, load) {
   // Without an id, the dry run would leave out a job that was rerun before.
   const from = { fromStep: name, fromTurn: turn, onlyFailed, rerunId: `page ${Date.now()}` };
   const request = { ids: [id], ...from };
@@ -36,7 +36,7 @@ export async function rerunFrom(id, { name, turn, onlyFailed }, load) {
   if (answer === undefined) return;
   const step = `"${name}"${turn > 1 ? ` #${turn}` : ""}`;
   const effects = answer.preview?.rerun ?? [];
-  if (effects.length === 0) {
+  if (!answer.preview?.total) {
     const why = answer.refusals?.[0].example?.reason ?? "the job is gone";
     const text = `${why[0].toUpperCase()}${why.slice(1)}.`;
     return void await ask(`This job can't be rerun from ${step}`, { text, cancel: null });
@@ -45,17 +45,32 @@ export async function rerunFrom(id, { name, turn, onlyFailed }, load) {
   const preview = new Preview(insisting ?? request, answer);
   const hasSkipped = effects.some(({ effect }) => effect === "skipped-item");
   const items = hasSkipped ? "failed and skipped items" : "failed items";
-  const title = onlyFailed ? `Retry the ${items} of ${step}?` : `Rerun this job from ${step}?`;
+  const [title, text, confirm] = !onlyFailed
+    ? [
+      `Rerun this job from ${step}?`,
+      "The results of the steps below are discarded. All others stay.",
+      "Rerun the job",
+    ]
+    : kind === "each"
+    ? [
+      `Retry the ${items} of ${step}?`,
+      "The job then goes on from the fan-out, so what came after it runs again.",
+      "Retry the items",
+    ]
+    : [
+      `Retry only ${step}?`,
+      "It runs again with its idempotency key, and all other results stay. If the work after its " +
+      "error undid an earlier step, rerun the job from that step instead.",
+      "Retry the step",
+    ];
   const agreed = await ask(title, {
-    text: onlyFailed
-      ? "The job then goes on from the fan-out, so what came after it runs again."
-      : "The results of the steps below are discarded. All others stay.",
+    text,
     fields: [
       preview.node,
       ...name.includes(" [key ") ? [preview.choice("onlyItems")] : [],
       ...insisting ? [resumeChoice(resume)] : [],
     ],
-    confirm: onlyFailed ? "Retry the items" : "Rerun the job",
+    confirm,
     kind: "danger",
   });
   if (agreed === null) return;

@@ -241,6 +241,8 @@ function entryItem(entry, context, { mayBeRestarted }) {
       !isFailed && opener(),
       isFailed && kind === "call" && context.job.state === "failed" &&
       el("p", {}, "A rerun repeats the child's completed steps. This job's Retry keeps them."),
+      isFailed && isRerunStart(entry, context) && mayNeedRepair(entry, context) &&
+      repairButton(entry, context),
       !isOpen && isRerunStart(entry, context) && rerunButton(entry, context),
     ],
   };
@@ -262,13 +264,27 @@ function belowOf({ childId, children, state }, { createdAt }) {
 }
 
 /**
- * @param {api.TimelineEntry} fanOut
+ * @param {api.TimelineEntry} entry
  * @param {Context} context
  */
-function repairButton({ name, turn, children }, { job: { id }, reload }) {
-  const repair = () => rerunFrom(id, { name, turn, onlyFailed: true }, reload);
+function repairButton({ kind, name, turn, children }, { job: { id }, reload }) {
+  const repair = () => rerunFrom(id, { kind, name, turn, onlyFailed: true }, reload);
   const items = children?.skipped ? "failed and skipped items" : "failed items";
-  return el("p", {}, button(`Retry the ${items}…`, repair, { needs: "write" }));
+  const label = kind === "each" ? `Retry the ${items}…` : "Retry only this step…";
+  return el("p", {}, button(label, repair, { needs: "write" }));
+}
+
+/**
+ * Tells whether other work came after its last failure, so that the job's plain retry may be refused.
+ * @param {api.TimelineEntry} entry
+ * @param {Context} context
+ */
+function mayNeedRepair(entry, { job, entries }) {
+  if (!job.heldSince && !["failed", "cancelled"].includes(job.state)) return false;
+  const later = entries.slice(entries.indexOf(entry) + 1)
+    .filter(({ kind }) => ["step", "call", "each"].includes(kind));
+  return later.length > 0 &&
+    !later.some(({ name, turn }) => name === entry.name && turn === entry.turn);
 }
 
 /**

@@ -9,9 +9,11 @@ import { PARCEL, rerunsMany, resumesFlows } from "./dashboard/repair.ts";
 import { showsFirstStart } from "./dashboard/first_start.ts";
 import { FIRST_SCREEN_STEPS } from "./dashboard/first_screen.ts";
 import {
+  CHECKOUT,
   EMBED,
   IMPORT,
   INVOICE,
+  passesBlock,
   repairsFanOut,
   rerunsFromStep,
   showsSkippedItems,
@@ -77,10 +79,12 @@ browserTest("a workflow is repaired from the dashboard", async (test, browser) =
   await workspace.writeHandler("invoice", INVOICE);
   await workspace.writeHandler("embed", EMBED);
   await workspace.writeHandler("import", IMPORT);
+  await workspace.writeHandler("checkout", CHECKOUT);
   const { node: { url }, client } = await workspace.serve();
   await runSteps(test, { ...await openPage(browser, USUAL_LOOK), url, client }, {
     "a retry warns of a fan-out's failed items, and its row repairs them": repairsFanOut,
     "a fan-out's row counts its skipped items, and repairs them": showsSkippedItems,
+    "a failed step's row retries it past a block": passesBlock,
     "a step's row says what a rerun does, or why there can be none": rerunsFromStep,
     "a waiting workflow shows its first start and its attempt": showsFirstStart,
   });

@@ -40,6 +40,31 @@ export const IMPORT = `export default {
   },
 };`;
 
+export const CHECKOUT = `export default {
+  name: "checkout",
+  async run(ctx) {
+    const fail = () => Promise.reject(Object.assign(new Error("down"), { retryable: false }));
+    const booked = await ctx.step("book", () => "booked in attempt " + ctx.attempt);
+    await ctx.step("pay", () => ctx.attempt === 1 ? fail() : null)
+      .finally(() => ctx.step("notify", () => null));
+    return booked;
+  },
+};`;
+
+export async function passesBlock({ page, complaints, url, client }: Visit): Promise<void> {
+  await send(client, "POST /job", { name: "checkout", id: "cart" });
+  await client.reach("cart", "failed");
+  await page.goto(`${url}/#/jobs/cart`);
+  await page.getByRole("button", { name: /^Step pay/ }).click();
+  await page.getByRole("button", { name: "Retry only this step…" }).click();
+  await page.getByRole("dialog").getByText(/runs again with its idempotency key/).waitFor();
+  await picture(page, "past-block-dialog");
+  assert.deepEqual(await faults(page, complaints, { name: "retry past a block" }), []);
+  await page.getByRole("button", { name: "Retry the step" }).click();
+  await page.getByLabel("Result", { exact: true }).getByText("booked in attempt 1").waitFor();
+  await page.reload();
+}
+
 export async function showsSkippedItems({ page, complaints, url, client }: Visit): Promise<void> {
   await send(client, "POST /job", { name: "import", id: "rows" });
   await client.reach("rows", "failed");
