@@ -625,6 +625,6 @@ Deno.test("a parent's retry runs its failed child again after a sleep in finally
     await assert.rejects(job.result(), /no/);
     await job.retry();
     assert.equal(await job.result().catch(() => "failed"), cleansUp ? "failed" : "paid");
-    assert.equal(/is not retried.*fromStart/.test(await log()), cleansUp);
+    assert.equal(/is not retried.*--from-step/.test(await log()), cleansUp);
   }
 });
