@@ -135,6 +135,7 @@ def test_a_step_that_hides_a_broken_rule_is_not_stored(shared_rig: Rig) -> None:
     assert [one["name"] for one in job.timeline()["entries"] if one["kind"] == "step"] == ["beside"]
 
 
+@pytest.mark.test_node(runs=False)
 def test_a_handler_keeps_an_error_that_it_built_on(rig: Rig, effects: Effects) -> None:
     async def run(ctx: orrery.AsyncContext, _: None) -> None:
         try:
@@ -152,7 +153,7 @@ def test_a_handler_keeps_an_error_that_it_built_on(rig: Rig, effects: Effects) -
     job = rig.start(run)
     assert failure_of(job)[0] == 2
     assert "Give the step the option retry" in log_of(job)
-    job.retry()
+    job.retry(from_step="ship", only_failed=True)
     result_of(job)
     assert [x for x in effects if x != "outside"] == ["card", "invoice", "ship", "sorry", "ship"]
 
