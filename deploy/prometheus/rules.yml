@@ -14,11 +14,116 @@ groups:
         expr: histogram_quantile(0.99, sum by (instance, le) (rate(orrery_commit_seconds_bucket[5m])))
       - record: orrery:event_loop_lag_seconds:p99_5m
         expr: histogram_quantile(0.99, sum by (instance, le) (rate(orrery_event_loop_lag_seconds_bucket[5m])))
+
+  # Counts of rare events. `increase()` would miss what a series has counted before its first scrape, such as a job
+  # that fails at once after a deploy. These rules all have one form, which adds up steps of 15 seconds. In each step:
+  #
+  # - A series of the latest scrape counts with its whole value if it is new: its node was scraped before or has just
+  #   started, and no sample from the same process precedes it; or the previous scrape lacked it.
+  # - Any other series counts with its rise since its last sample. So the history of an old node that Prometheus sees
+  #   for the first time, or again after a gap, doesn't count.
+  - name: orrery-counts
+    rules:
+      - record: orrery:job_failures:increase_15m
+        expr: |-
+          sum_over_time(sum by (queue, name, cause) (
+            orrery_job_failures_total and timestamp(orrery_job_failures_total) == on (job, instance) group_left max by (job, instance) (timestamp(process_start_time_seconds))
+            and (
+              orrery_job_failures_total and on (job, instance) (last_over_time(process_start_time_seconds[15m] offset 15s) or process_start_time_seconds > time() - 900)
+              unless (last_over_time(orrery_job_failures_total[15m] offset 15s) and on (job, instance) process_start_time_seconds == last_over_time(process_start_time_seconds[15m] offset 15s))
+              or orrery_job_failures_total and on (job, instance) process_start_time_seconds offset 15s
+              unless timestamp(orrery_job_failures_total offset 15s) == on (job, instance) group_left max by (job, instance) (timestamp(process_start_time_seconds offset 15s))
+            )
+            or clamp_min(orrery_job_failures_total - last_over_time(orrery_job_failures_total[15m] offset 15s), 0)
+          )[15m:15s])
+      - record: orrery:jobs_completed:increase_15m
+        expr: |-
+          sum_over_time(sum by (queue, name) (
+            orrery_job_transitions_total{state="completed"} and timestamp(orrery_job_transitions_total{state="completed"}) == on (job, instance) group_left max by (job, instance) (timestamp(process_start_time_seconds))
+            and (
+              orrery_job_transitions_total{state="completed"} and on (job, instance) (last_over_time(process_start_time_seconds[15m] offset 15s) or process_start_time_seconds > time() - 900)
+              unless (last_over_time(orrery_job_transitions_total{state="completed"}[15m] offset 15s) and on (job, instance) process_start_time_seconds == last_over_time(process_start_time_seconds[15m] offset 15s))
+              or orrery_job_transitions_total{state="completed"} and on (job, instance) process_start_time_seconds offset 15s
+              unless timestamp(orrery_job_transitions_total{state="completed"} offset 15s) == on (job, instance) group_left max by (job, instance) (timestamp(process_start_time_seconds offset 15s))
+            )
+            or clamp_min(orrery_job_transitions_total{state="completed"} - last_over_time(orrery_job_transitions_total{state="completed"}[15m] offset 15s), 0)
+          )[15m:15s])
+      - record: orrery:job_retries_lost:increase_15m
+        expr: |-
+          sum_over_time(sum by (queue, name) (
+            orrery_job_retries_total{cause="lost"} and timestamp(orrery_job_retries_total{cause="lost"}) == on (job, instance) group_left max by (job, instance) (timestamp(process_start_time_seconds))
+            and (
+              orrery_job_retries_total{cause="lost"} and on (job, instance) (last_over_time(process_start_time_seconds[15m] offset 15s) or process_start_time_seconds > time() - 900)
+              unless (last_over_time(orrery_job_retries_total{cause="lost"}[15m] offset 15s) and on (job, instance) process_start_time_seconds == last_over_time(process_start_time_seconds[15m] offset 15s))
+              or orrery_job_retries_total{cause="lost"} and on (job, instance) process_start_time_seconds offset 15s
+              unless timestamp(orrery_job_retries_total{cause="lost"} offset 15s) == on (job, instance) group_left max by (job, instance) (timestamp(process_start_time_seconds offset 15s))
+            )
+            or clamp_min(orrery_job_retries_total{cause="lost"} - last_over_time(orrery_job_retries_total{cause="lost"}[15m] offset 15s), 0)
+          )[15m:15s])
+      - record: orrery:job_sla_breaches:increase_10m
+        expr: |-
+          sum_over_time(sum by (queue, name, level) (
+            orrery_job_sla_breaches_total and timestamp(orrery_job_sla_breaches_total) == on (job, instance) group_left max by (job, instance) (timestamp(process_start_time_seconds))
+            and (
+              orrery_job_sla_breaches_total and on (job, instance) (last_over_time(process_start_time_seconds[10m] offset 15s) or process_start_time_seconds > time() - 600)
+              unless (last_over_time(orrery_job_sla_breaches_total[10m] offset 15s) and on (job, instance) process_start_time_seconds == last_over_time(process_start_time_seconds[10m] offset 15s))
+              or orrery_job_sla_breaches_total and on (job, instance) process_start_time_seconds offset 15s
+              unless timestamp(orrery_job_sla_breaches_total offset 15s) == on (job, instance) group_left max by (job, instance) (timestamp(process_start_time_seconds offset 15s))
+            )
+            or clamp_min(orrery_job_sla_breaches_total - last_over_time(orrery_job_sla_breaches_total[10m] offset 15s), 0)
+          )[10m:15s])
+      - record: orrery:schedule_misfires:increase_15m
+        expr: |-
+          sum_over_time(sum(
+            orrery_schedule_occurrences_total{decision="misfired"} and timestamp(orrery_schedule_occurrences_total{decision="misfired"}) == on (job, instance) group_left max by (job, instance) (timestamp(process_start_time_seconds))
+            and (
+              orrery_schedule_occurrences_total{decision="misfired"} and on (job, instance) (last_over_time(process_start_time_seconds[15m] offset 15s) or process_start_time_seconds > time() - 900)
+              unless (last_over_time(orrery_schedule_occurrences_total{decision="misfired"}[15m] offset 15s) and on (job, instance) process_start_time_seconds == last_over_time(process_start_time_seconds[15m] offset 15s))
+              or orrery_schedule_occurrences_total{decision="misfired"} and on (job, instance) process_start_time_seconds offset 15s
+              unless timestamp(orrery_schedule_occurrences_total{decision="misfired"} offset 15s) == on (job, instance) group_left max by (job, instance) (timestamp(process_start_time_seconds offset 15s))
+            )
+            or clamp_min(orrery_schedule_occurrences_total{decision="misfired"} - last_over_time(orrery_schedule_occurrences_total{decision="misfired"}[15m] offset 15s), 0)
+          )[15m:15s])
+      - record: orrery:dead_letters:increase_15m
+        expr: |-
+          sum_over_time(sum without () (
+            orrery_dead_letters_total and timestamp(orrery_dead_letters_total) == on (job, instance) group_left max by (job, instance) (timestamp(process_start_time_seconds))
+            and (
+              orrery_dead_letters_total and on (job, instance) (last_over_time(process_start_time_seconds[15m] offset 15s) or process_start_time_seconds > time() - 900)
+              unless (last_over_time(orrery_dead_letters_total[15m] offset 15s) and on (job, instance) process_start_time_seconds == last_over_time(process_start_time_seconds[15m] offset 15s))
+              or orrery_dead_letters_total and on (job, instance) process_start_time_seconds offset 15s
+              unless timestamp(orrery_dead_letters_total offset 15s) == on (job, instance) group_left max by (job, instance) (timestamp(process_start_time_seconds offset 15s))
+            )
+            or clamp_min(orrery_dead_letters_total - last_over_time(orrery_dead_letters_total[15m] offset 15s), 0)
+          )[15m:15s])
+      - record: orrery:shards_lost:increase_10m
+        expr: |-
+          sum_over_time(sum without () (
+            orrery_shards_lost_total and timestamp(orrery_shards_lost_total) == on (job, instance) group_left max by (job, instance) (timestamp(process_start_time_seconds))
+            and (
+              orrery_shards_lost_total and on (job, instance) (last_over_time(process_start_time_seconds[10m] offset 15s) or process_start_time_seconds > time() - 600)
+              unless (last_over_time(orrery_shards_lost_total[10m] offset 15s) and on (job, instance) process_start_time_seconds == last_over_time(process_start_time_seconds[10m] offset 15s))
+              or orrery_shards_lost_total and on (job, instance) process_start_time_seconds offset 15s
+              unless timestamp(orrery_shards_lost_total offset 15s) == on (job, instance) group_left max by (job, instance) (timestamp(process_start_time_seconds offset 15s))
+            )
+            or clamp_min(orrery_shards_lost_total - last_over_time(orrery_shards_lost_total[10m] offset 15s), 0)
+          )[10m:15s])
+      - record: orrery:shard_handoffs:increase_10m
+        expr: |-
+          sum_over_time(sum without () (
+            orrery_shard_handoffs_total and timestamp(orrery_shard_handoffs_total) == on (job, instance) group_left max by (job, instance) (timestamp(process_start_time_seconds))
+            and (
+              orrery_shard_handoffs_total and on (job, instance) (last_over_time(process_start_time_seconds[10m] offset 15s) or process_start_time_seconds > time() - 600)
+              unless (last_over_time(orrery_shard_handoffs_total[10m] offset 15s) and on (job, instance) process_start_time_seconds == last_over_time(process_start_time_seconds[10m] offset 15s))
+              or orrery_shard_handoffs_total and on (job, instance) process_start_time_seconds offset 15s
+              unless timestamp(orrery_shard_handoffs_total offset 15s) == on (job, instance) group_left max by (job, instance) (timestamp(process_start_time_seconds offset 15s))
+            )
+            or clamp_min(orrery_shard_handoffs_total - last_over_time(orrery_shard_handoffs_total[10m] offset 15s), 0)
+          )[10m:15s])
       - record: orrery:job_failures:ratio_15m
         expr: >-
-          sum by (queue, name) (increase(orrery_job_failures_total[15m]))
-          / (sum by (queue, name) (increase(orrery_job_failures_total[15m]))
-          + sum by (queue, name) (increase(orrery_job_transitions_total{state="completed"}[15m])))
+          sum by (queue, name) (orrery:job_failures:increase_15m)
+          / (sum by (queue, name) (orrery:job_failures:increase_15m) + orrery:jobs_completed:increase_15m)
 
   - name: orrery-nodes
     rules:
@@ -44,7 +149,7 @@ groups:
           summary: "{{ $labels.instance }} is overloaded: its event loop is {{ $value | humanizeDuration }} behind"
           description: The cause is CPU-heavy inline handlers, or too much work for one core. Lower its slots, or add a node.
       - alert: OrreryDeadLetters
-        expr: increase(orrery_dead_letters_total[15m]) > 0
+        expr: orrery:dead_letters:increase_15m > 0
         labels: { severity: warning }
         annotations:
           summary: Messages on {{ $labels.instance }} could not be delivered
@@ -60,7 +165,7 @@ groups:
           summary: "{{ $value }} shards have no owner"
           description: Their jobs are not running. Check that a node with the worker role is up and can reach the store.
       - alert: OrreryShardsTaken
-        expr: increase(orrery_shards_lost_total[10m]) - increase(orrery_shard_handoffs_total[10m]) > 0
+        expr: orrery:shards_lost:increase_10m - orrery:shard_handoffs:increase_10m > 0
         labels: { severity: warning }
         annotations:
           summary: Shards were taken from {{ $labels.instance }}
@@ -119,7 +224,7 @@ groups:
       - alert: OrreryJobsFailing
         expr: >-
           orrery:job_failures:ratio_15m > 0.1
-          and on (queue, name) sum by (queue, name) (increase(orrery_job_failures_total[15m])) >= 5
+          and on (queue, name) sum by (queue, name) (orrery:job_failures:increase_15m) >= 5
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -127,8 +232,8 @@ groups:
           description: GET /jobs?state=failed&name={{ $labels.name }} lists them with their errors. Those that sla.cancelAfter has ended have the state cancelled.
       - alert: OrreryAttemptsLost
         expr: >-
-          sum by (queue, name) (increase(orrery_job_retries_total{cause="lost"}[15m]))
-          + sum by (queue, name) (increase(orrery_job_failures_total{cause="lost"}[15m])) > 3
+          orrery:job_retries_lost:increase_15m
+          + sum by (queue, name) (orrery:job_failures:increase_15m{cause="lost"}) > 3
         labels: { severity: warning }
         annotations:
           summary: Attempts of {{ $labels.name }} in {{ $labels.queue }} are lost
@@ -141,13 +246,13 @@ groups:
           summary: Workers are on probation because they keep failing the jobs {{ $labels.name }}
           description: Run `orrery workers` to see their errors. Repair or pause a broken worker, because it gets all jobs while no other worker succeeds.
       - alert: OrrerySlaBreached
-        expr: sum by (queue, name, level) (increase(orrery_job_sla_breaches_total[10m])) > 0
+        expr: orrery:job_sla_breaches:increase_10m > 0
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.name }} in {{ $labels.queue }} missed its service level: {{ $labels.level }}"
           description: Affected jobs list the missed deadline in `sla.breached`.
       - alert: OrrerySchedulesMisfired
-        expr: sum(increase(orrery_schedule_occurrences_total{decision="misfired"}[15m])) > 0
+        expr: orrery:schedule_misfires:increase_15m > 0
         labels: { severity: warning }
         annotations:
           summary: Scheduled runs were missed

@@ -413,3 +413,188 @@ tests:
             exp_annotations:
               summary: b keeps writing to shards that other nodes own
               description: The store rejects these writes, so no data is harmed. A few are normal during a takeover. If they continue for minutes, report it as a bug.
+
+  - name: a handler's first job misses its deadline at once
+    interval: 15s
+    input_series:
+      - series: process_start_time_seconds{job="orrery",instance="a"}
+        values: -9000x160
+      - series: orrery_job_sla_breaches_total{job="orrery",instance="a",queue="q",name="n",level="start"}
+        values: _x80 1x80
+    promql_expr_test:
+      - expr: &breaches sum(orrery:job_sla_breaches:increase_10m) or vector(0)
+        eval_time: 19m
+        exp_samples: [{ labels: "{}", value: 0 }]
+      - { expr: *breaches, eval_time: 21m, exp_samples: [{ labels: "{}", value: 1 }] }
+      - { expr: *breaches, eval_time: 29m, exp_samples: [{ labels: "{}", value: 1 }] }
+      - { expr: *breaches, eval_time: 31m, exp_samples: [{ labels: "{}", value: 0 }] }
+
+  - name: a deadline is missed before a node's first scrape
+    interval: 15s
+    input_series:
+      - series: process_start_time_seconds{job="orrery",instance="a"}
+        values: _x80 1190x80
+      - series: orrery_job_sla_breaches_total{job="orrery",instance="a",queue="q",name="n",level="start"}
+        values: _x80 1x80
+    promql_expr_test:
+      - { expr: *breaches, eval_time: 21m, exp_samples: [{ labels: "{}", value: 1 }] }
+      - { expr: *breaches, eval_time: 31m, exp_samples: [{ labels: "{}", value: 0 }] }
+
+  - name: after a restart, a series comes back with its old value
+    interval: 15s
+    input_series:
+      - series: process_start_time_seconds{job="orrery",instance="a"}
+        values: -9000x59 stale _x3 950x96
+      - series: orrery_job_sla_breaches_total{job="orrery",instance="a",queue="q",name="n",level="start"}
+        values: 1x59 stale _x19 1x80
+    promql_expr_test:
+      - { expr: *breaches, eval_time: 19m, exp_samples: [{ labels: "{}", value: 0 }] }
+      - { expr: *breaches, eval_time: 21m, exp_samples: [{ labels: "{}", value: 1 }] }
+
+  - name: a node restarts between two scrapes, and counts as much as before
+    interval: 15s
+    input_series:
+      - series: process_start_time_seconds{job="orrery",instance="a"}
+        values: -9000x79 1190x80
+      - series: orrery_job_sla_breaches_total{job="orrery",instance="a",queue="q",name="n",level="start"}
+        values: 1x160
+    promql_expr_test:
+      - { expr: *breaches, eval_time: 19m, exp_samples: [{ labels: "{}", value: 0 }] }
+      - { expr: *breaches, eval_time: 21m, exp_samples: [{ labels: "{}", value: 1 }] }
+      - { expr: *breaches, eval_time: 31m, exp_samples: [{ labels: "{}", value: 0 }] }
+
+  - name: breaches before and after a restart add up
+    interval: 15s
+    input_series:
+      - series: process_start_time_seconds{job="orrery",instance="a"}
+        values: -9000x79 1190x80
+      - series: orrery_job_sla_breaches_total{job="orrery",instance="a",queue="q",name="n",level="start"}
+        values: _x60 2x19 1x80
+    promql_expr_test:
+      - { expr: *breaches, eval_time: 21m, exp_samples: [{ labels: "{}", value: 3 }] }
+      - { expr: *breaches, eval_time: 26m, exp_samples: [{ labels: "{}", value: 1 }] }
+
+  - name: a node that is gone keeps its breach
+    interval: 15s
+    input_series:
+      - series: process_start_time_seconds{job="orrery",instance="a"}
+        values: -9000x83 stale
+      - series: orrery_job_sla_breaches_total{job="orrery",instance="a",queue="q",name="n",level="start"}
+        values: _x80 1x3 stale
+    promql_expr_test:
+      - { expr: *breaches, eval_time: 28m, exp_samples: [{ labels: "{}", value: 1 }] }
+
+  - name: a series begins while scrapes fail
+    interval: 15s
+    input_series:
+      - series: process_start_time_seconds{job="orrery",instance="a"}
+        values: -9000x77 stale _x5 -9000x76
+      - series: orrery_job_sla_breaches_total{job="orrery",instance="a",queue="q",name="n",level="start"}
+        values: _x84 1x76
+    promql_expr_test:
+      - { expr: *breaches, eval_time: 23m, exp_samples: [{ labels: "{}", value: 1 }] }
+
+  - name: a failed scrape of a young node counts nothing twice
+    interval: 15s
+    input_series:
+      - series: process_start_time_seconds{job="orrery",instance="a"}
+        values: _x80 1190x3 stale 1190x75
+      - series: orrery_job_sla_breaches_total{job="orrery",instance="a",queue="q",name="n",level="start"}
+        values: _x80 1x3 stale 1x75
+    promql_expr_test:
+      - { expr: *breaches, eval_time: 23m, exp_samples: [{ labels: "{}", value: 1 }] }
+
+  - name: Prometheus scrapes an old node for the first time
+    interval: 15s
+    input_series:
+      - series: process_start_time_seconds{job="orrery",instance="a"}
+        values: _x80 -9000x80
+      - series: orrery_job_sla_breaches_total{job="orrery",instance="a",queue="q",name="n",level="start"}
+        values: _x80 7x39 8x40
+    promql_expr_test:
+      - { expr: *breaches, eval_time: 21m, exp_samples: [{ labels: "{}", value: 0 }] }
+      - { expr: *breaches, eval_time: 29m, exp_samples: [{ labels: "{}", value: 0 }] }
+      - { expr: *breaches, eval_time: 31m, exp_samples: [{ labels: "{}", value: 1 }] }
+
+  - name: Prometheus is down for seven minutes
+    interval: 15s
+    input_series:
+      - series: process_start_time_seconds{job="orrery",instance="a"}
+        values: -9000x51 _x28 -9000x80
+      - series: orrery_job_sla_breaches_total{job="orrery",instance="a",queue="q",name="n",level="start"}
+        values: 7x51 _x28 7x80
+    promql_expr_test:
+      - { expr: *breaches, eval_time: 21m, exp_samples: [{ labels: "{}", value: 0 }] }
+      - { expr: *breaches, eval_time: 29m, exp_samples: [{ labels: "{}", value: 0 }] }
+
+  - name: Prometheus is down for longer than the window
+    interval: 15s
+    input_series:
+      - series: process_start_time_seconds{job="orrery",instance="a"}
+        values: -9000x19 _x60 -9000x80
+      - series: orrery_job_sla_breaches_total{job="orrery",instance="a",queue="q",name="n",level="start"}
+        values: 7x19 _x60 7x80
+    promql_expr_test:
+      - { expr: *breaches, eval_time: 21m, exp_samples: [{ labels: "{}", value: 0 }] }
+      - { expr: *breaches, eval_time: 29m, exp_samples: [{ labels: "{}", value: 0 }] }
+
+  - name: Prometheus and the node restart together, so that no series is marked as stale
+    interval: 15s
+    input_series:
+      - series: process_start_time_seconds{job="orrery",instance="a"}
+        values: -9000x75 _x4 1190x80
+      - series: orrery_job_sla_breaches_total{job="orrery",instance="a",queue="q",name="n",level="start"}
+        values: 7x75 _x12 1x72
+    promql_expr_test:
+      - { expr: *breaches, eval_time: 21m, exp_samples: [{ labels: "{}", value: 0 }] }
+      - { expr: *breaches, eval_time: 23m, exp_samples: [{ labels: "{}", value: 1 }] }
+
+  - name: every alert on a count sees what happened before a node's first scrape, and not on an old node
+    interval: 15s
+    input_series:
+      - series: process_start_time_seconds{job="orrery",instance="new"}
+        values: _x4 50x40
+      - series: orrery_job_failures_total{job="orrery",instance="new",queue="q",name="new",cause="lost"}
+        values: _x4 5x40
+      - series: orrery_job_retries_total{job="orrery",instance="new",queue="q",name="new",cause="lost"}
+        values: _x4 0x40
+      - series: orrery_job_transitions_total{job="orrery",instance="new",queue="q",name="new",state="completed"}
+        values: _x4 5x40
+      - series: orrery_job_sla_breaches_total{job="orrery",instance="new",queue="q",name="new",level="start"}
+        values: _x4 1x40
+      - series: orrery_schedule_occurrences_total{job="orrery",instance="new",decision="misfired"}
+        values: _x4 1x40
+      - series: orrery_dead_letters_total{job="orrery",instance="new"}
+        values: _x4 1x40
+      - series: orrery_shards_lost_total{job="orrery",instance="new"}
+        values: _x4 3x40
+      - series: orrery_shard_handoffs_total{job="orrery",instance="new"}
+        values: _x4 1x40
+      - series: process_start_time_seconds{job="orrery",instance="old"}
+        values: _x4 -9000x40
+      - series: orrery_job_failures_total{job="orrery",instance="old",queue="q",name="old",cause="lost"}
+        values: _x4 5x40
+      - series: orrery_job_retries_total{job="orrery",instance="old",queue="q",name="old",cause="lost"}
+        values: _x4 0x40
+      - series: orrery_job_transitions_total{job="orrery",instance="old",queue="q",name="old",state="completed"}
+        values: _x4 5x40
+      - series: orrery_job_sla_breaches_total{job="orrery",instance="old",queue="q",name="old",level="start"}
+        values: _x4 1x40
+      - series: orrery_schedule_occurrences_total{job="orrery",instance="old",decision="misfired"}
+        values: _x4 1x40
+      - series: orrery_dead_letters_total{job="orrery",instance="old"}
+        values: _x4 1x40
+      - series: orrery_shards_lost_total{job="orrery",instance="old"}
+        values: _x4 3x40
+      - series: orrery_shard_handoffs_total{job="orrery",instance="old"}
+        values: _x4 1x40
+    promql_expr_test:
+      - expr: count by (alertname, instance, name) (ALERTS{alertstate="firing"})
+        eval_time: 8m
+        exp_samples:
+          - { labels: '{alertname="OrreryJobsFailing",name="new"}', value: 1 }
+          - { labels: '{alertname="OrreryAttemptsLost",name="new"}', value: 1 }
+          - { labels: '{alertname="OrrerySlaBreached",name="new"}', value: 1 }
+          - { labels: '{alertname="OrrerySchedulesMisfired"}', value: 1 }
+          - { labels: '{alertname="OrreryDeadLetters",instance="new"}', value: 1 }
+          - { labels: '{alertname="OrreryShardsTaken",instance="new"}', value: 1 }

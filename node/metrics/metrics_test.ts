@@ -66,6 +66,22 @@ Deno.test("the rules and the dashboards use existing metrics and labels", async 
   }
 });
 
+Deno.test("the rules and the dashboard count rare events in the one form that promtool tests", async () => {
+  const rules = await Deno.readTextFile(new URL("prometheus/rules.yml", DEPLOY));
+  const dashboard = await Deno.readTextFile(new URL("grafana/overview.json", DEPLOY));
+  assert.doesNotMatch(rules, /increase\(orrery/);
+  const counts = (rules + dashboard).matchAll(
+    /sum_over_time\(sum[^(]*(?:\([\w, ]*\) )?\(\s*(\S+) (.*?)\[(\d+)([mh]):15s\]\)/gs,
+  );
+  const forms = counts.map(([, counter = "", rest = "", length, unit]) =>
+    rest.replaceAll(counter, "COUNTER").replaceAll(`[${length}${unit}]`, "[WINDOW]")
+      .replace(`time() - ${Number(length) * (unit === "h" ? 3_600 : 60)})`, "START)")
+      .replace(/\s/g, "")
+  ).toArray();
+  assert.equal(forms.length, (rules + dashboard).split("sum_over_time").length - 1);
+  assert.equal(new Set(forms).size, 1);
+});
+
 Deno.test("the overview's panels have unique ids, do not overlap and fit the page", async () => {
   const text = await Deno.readTextFile(new URL("grafana/overview.json", DEPLOY));
   const { panels } = JSON.parse(text) as {

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { readExposition, valueOf } from "../../runtime/telemetry/testing/exposition_reader.ts";
 import { hasRedis } from "../../tools/redis.ts";
+import { tempFolder } from "../deploy/shipped.ts";
 import type { Client } from "../support/client.ts";
 import { ClusterRig, SHARDS } from "../support/cluster_rig.ts";
 import { isDeepStrictEqual as equals } from "node:util";
@@ -134,6 +135,45 @@ Deno.test({
 });
 
 Deno.test({
+  name:
+    "the dashboard shows a first failure, and not the history of a node that is new to Prometheus",
+  ignore: !PROMETHEUS,
+  fn: async () => {
+    const queries = (await dashboardQueries()).filter(({ expression }) =>
+      /orrery_job_(failures|retries|sla_breaches)_total/.test(expression)
+    );
+    assert.equal(queries.length, 4);
+    const cases = [
+      { name: "a new series", started: "-9000x120", counted: "_x80 1x40", count: 1 },
+      { name: "a new node", started: "_x80 1190x40", counted: "_x80 1x40", count: 1 },
+      { name: "a restart", started: "-9000x79 1190x40", counted: "1x120", count: 1 },
+      { name: "an old node", started: "_x80 -9000x40", counted: "_x80 7x40", count: 0 },
+      { name: "a gap", started: "-9000x39 _x40 -9000x40", counted: "7x39 _x40 7x40", count: 0 },
+      { name: "a reboot of both", started: "-9000x75 _x4 1190x40", counted: "7x75", count: 0 },
+    ];
+    const tests = cases.map(({ name, started, counted, count }) => ({
+      name,
+      interval: "15s",
+      input_series: [
+        { series: 'process_start_time_seconds{instance="a"}', values: started },
+        ...["failures", "retries", "sla_breaches"].map((counter) => ({
+          series: `orrery_job_${counter}_total{instance="a",queue="q",name="n"}`,
+          values: counted,
+        })),
+      ],
+      promql_expr_test: queries.map(({ expression }) => ({
+        expr: `sum(${expression}) * ${expression.includes("rate(") ? 300 : 1} or vector(0)`,
+        eval_time: "22m",
+        exp_samples: [{ labels: "{}", value: count }],
+      })),
+    }));
+    await using folder = await tempFolder();
+    await Deno.writeTextFile(`${folder.path}/test.yml`, JSON.stringify({ tests }));
+    await promtool(["test", "rules", `${folder.path}/test.yml`]);
+  },
+});
+
+Deno.test({
   name: "Prometheus scrapes two nodes, and agrees with /jobs/counts",
   ignore: !PROMETHEUS || !await hasRedis(),
   fn: async () => {
@@ -238,7 +278,10 @@ async function dashboardQueries() {
       type,
       title,
       isInstant: instant && !range,
-      expression: expr.replaceAll("$__rate_interval", "30s").replace(/\$\w+/g, ".*"),
+      expression: expr.replaceAll("$__rate_interval_ms", "300000").replaceAll(
+        "$__rate_interval",
+        "5m",
+      ).replace(/\$\w+/g, ".*"),
     }))
   );
 }
