@@ -5,6 +5,7 @@
  */
 import { parseArgs } from "node:util";
 
+import { firstChars } from "../runtime/cut.ts";
 import { parseAsWritten } from "../runtime/json/numbers.ts";
 import { withQuery } from "../sdk/typescript/client/address.ts";
 import type { KeyChoice } from "./credentials.ts";
@@ -182,7 +183,7 @@ export function readJson(operand: string, value: string, readText?: ReadText): u
   try {
     return parseAsWritten(text);
   } catch (error) {
-    const shown = isFile ? path === "-" ? "the input" : path : text.slice(0, 100);
+    const shown = isFile ? path === "-" ? "the input" : path : firstChars(text, 100);
     const why = error instanceof Error ? error.message : error;
     throw new Error(`${operand} is not JSON: ${shown}: ${why}`);
   }

@@ -6,6 +6,7 @@
  * @module
  */
 import type { ReducerContext } from "../../runtime/actor/behaviour.ts";
+import { shorten } from "../../runtime/cut.ts";
 import type { Draft } from "../../runtime/snapshot.ts";
 
 /** What can be alerted; rules name them in `on`. */
@@ -117,6 +118,5 @@ const MESSAGE_CHARS_MAX = 500;
 
 /** `text` on one line, within {@link MESSAGE_CHARS_MAX}. */
 export function oneLine(text: string): string {
-  const line = text.replaceAll(/\s+/g, " ").trim();
-  return line.length <= MESSAGE_CHARS_MAX ? line : `${line.slice(0, MESSAGE_CHARS_MAX - 1)}…`;
+  return shorten(text.replaceAll(/\s+/g, " ").trim(), MESSAGE_CHARS_MAX);
 }

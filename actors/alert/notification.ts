@@ -52,7 +52,8 @@ export function linkOf(
   publicUrl: string | null,
 ): string | null {
   if (publicUrl === null) return null;
-  const of = (page: string, what = "") => `${publicUrl}/#/${page}${encodeURIComponent(what)}`;
+  const of = (page: string, what = "") =>
+    `${publicUrl}/#/${page}${encodeURIComponent(what.toWellFormed())}`;
   if (test === true) return of("alerts");
   switch (kind) {
     case "job.failed":

@@ -7,6 +7,7 @@
  * Not here: reading files; the parts of iCalendar (ics.ts).
  * @module
  */
+import { shorten } from "../../runtime/cut.ts";
 import { LINE_END, trimmed } from "../../runtime/files/text.ts";
 import { CalendarTextError } from "./ics.ts";
 import { icsDays, icsEvents, type ListedEvent } from "./ics_days.ts";
@@ -138,7 +139,7 @@ function fromJson(text: string): readonly string[] {
 }
 
 function shown(text: string): string {
-  return text.length > 40 ? `${text.slice(0, 40)}…` : text;
+  return shorten(text, 41);
 }
 
 function wrong(problem: string): CalendarRead {

@@ -6,6 +6,7 @@
  * @module
  */
 
+import { firstChars } from "../../runtime/cut.ts";
 import { LINE_END } from "../../runtime/files/text.ts";
 
 /** Raised for a text that cannot be parsed; the message is for its author. */
@@ -88,7 +89,7 @@ function* propertiesOf(text: string): Generator<Property> {
 function propertyOf(text: string, line: number): Property {
   const [, name, value] = PROPERTY.exec(text) ?? [];
   if (name === undefined || value === undefined) {
-    throw new CalendarTextError(`not iCalendar: ${text.slice(0, 40)}`, line);
+    throw new CalendarTextError(`not iCalendar: ${firstChars(text, 40)}`, line);
   }
   return { name: name.toUpperCase(), value, line };
 }

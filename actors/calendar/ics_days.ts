@@ -8,6 +8,7 @@
  * Source: RFC 5545, 3.6.1 (events), 3.3.4 (dates), 3.8.4.4 (single repetitions), 3.8.5 (repetition).
  * @module
  */
+import { firstChars } from "../../runtime/cut.ts";
 import { parseDuration } from "../../runtime/duration.ts";
 import { InvalidRuleError } from "../schedule/recurrence/occurrence.ts";
 import { parseRrule } from "../schedule/recurrence/rrule.ts";
@@ -161,7 +162,7 @@ function dayOf(text: string, { name, line }: Property, { timezone }: IcsFile): n
   const date = `${year}-${month}-${day}`;
   const ms = year === undefined ? NaN : Date.parse(`${date}T${hour}:${minute}:${second}Z`);
   if (Number.isNaN(ms) || !new Date(Date.parse(date)).toISOString().startsWith(date)) {
-    throw new CalendarTextError(`${name} is not a date: ${text.slice(0, 40)}`, line);
+    throw new CalendarTextError(`${name} is not a date: ${firstChars(text, 40)}`, line);
   }
   const localMs = utc !== undefined && timezone !== undefined ? localOf(ms, timezone) : ms;
   const isEnd = name === "DTEND" && (localMs + NEARLY_MS) % DAY_MS < NEARLY_MS;

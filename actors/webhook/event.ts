@@ -5,6 +5,7 @@
  * Jobs in queues of the program's own have no events.
  * @module
  */
+import { firstChars } from "../../runtime/cut.ts";
 import type { JobEvent } from "../job/events.ts";
 import type { JobState, JobStateName } from "../job/state.ts";
 import { isOwnTraffic } from "../queue/own_traffic.ts";
@@ -82,5 +83,8 @@ export function webhookEventOf(
 }
 
 function errorOf({ error }: JobState): WebhookEvent["job"]["error"] {
-  return error && { name: error.name, message: error.message.slice(0, ERROR_CHARS_MAX) };
+  return error && {
+    name: error.name.toWellFormed(),
+    message: firstChars(error.message, ERROR_CHARS_MAX).toWellFormed(),
+  };
 }

@@ -2,6 +2,7 @@
  * FailureCommands: the failures inbox and searches on the command line.
  * @module
  */
+import { firstChars } from "../../runtime/cut.ts";
 import { merged } from "../../sdk/typescript/client/action_counts.ts";
 import { stringifyValue } from "../../runtime/json/values.ts";
 import type { Query } from "../../sdk/typescript/client/address.ts";
@@ -40,7 +41,7 @@ const search: RunProgram = async (plan, world) => {
     });
     const rows = jobs.map((
       { id, state, name, error, payload },
-    ) => [id, state, name, errorLine(error) || stringifyValue(payload).slice(0, 200)]);
+    ) => [id, state, name, errorLine(error) || firstChars(stringifyValue(payload), 200)]);
     if (rows.length > 0) {
       world.print(plan.json ? jobs.map((job) => stringifyValue(job)).join("\n") : table(rows));
     }

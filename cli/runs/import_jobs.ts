@@ -11,6 +11,7 @@
  * Not here: what the file says (import/job_file.ts).
  * @module
  */
+import { firstChars } from "../../runtime/cut.ts";
 import { TextError } from "../../runtime/files/text.ts";
 import type { AnyHandlers, BulkJob } from "../../sdk/typescript/client.ts";
 import { CHUNK_CHARS_MAX, CHUNK_JOBS_MAX } from "../../sdk/typescript/client/bulk.ts";
@@ -194,7 +195,7 @@ function tellTable(
   if (all.length > 0) report.warnings = all;
   if (json) return;
   const rows = columns.map(({ column, field, type, first }) => {
-    return [column, field, type, first === undefined ? "" : JSON.stringify(first).slice(0, 40)];
+    return [column, field, type, first === undefined ? "" : firstChars(JSON.stringify(first), 40)];
   });
   world.complain(table(rows, ["COLUMN", "FIELD", "TAKEN AS", "FIRST"]));
 }

@@ -2,6 +2,7 @@
  * Code: JSON and stack traces, coloured, with a button that copies them. Their text only becomes text nodes.
  * @module
  */
+import { firstChars } from "../parts/cut.js";
 import { button, copyButton, el, show } from "../parts/dom.js";
 import { foldable, foldControls } from "./folds.js";
 
@@ -33,7 +34,7 @@ export function code(value, label = "JSON") {
   /** @param {string} shown */
   const draw = (shown) =>
     show(pre, isText ? coloured(shown, STACK_TOKENS) : foldable(shown, paint));
-  draw(text.slice(0, SHOWN_CHARS));
+  draw(firstChars(text, SHOWN_CHARS));
   const whole = button(`Show all ${text.length.toLocaleString("en")} characters`, () => {
     draw(text);
     pre.focus();

@@ -7,6 +7,7 @@ import { fieldRow, folded, listField, selectField, textField, zoneField } from "
 import { contentOf, fileField } from "../forms/file_field.js";
 import { form, readFields, writeFields } from "../forms/form.js";
 import { handlerField, loadNames, queueField } from "../forms/job_fields.js";
+import { firstChars } from "../parts/cut.js";
 import { button, card, el, empty, loading, refresh, select, show, table } from "../parts/dom.js";
 import { LOCAL_ZONE, many } from "../parts/format.js";
 import { randomKey, section, writingPage } from "./editor.js";
@@ -217,7 +218,7 @@ class Import {
           file.fields[column] = chosen;
           this.#changed();
         });
-        return { cells: [column, ...controls, type, JSON.stringify(first)?.slice(0, 60)] };
+        return { cells: [column, ...controls, type, firstChars(JSON.stringify(first) ?? "", 60)] };
       },
     );
     const heads = [

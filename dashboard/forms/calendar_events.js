@@ -4,6 +4,7 @@
  * @module
  */
 import { post } from "../api.js";
+import { firstChars } from "../parts/cut.js";
 import { el, show } from "../parts/dom.js";
 import { count, many } from "../parts/format.js";
 import { fieldRow, folded, listField } from "./fields.js";
@@ -80,7 +81,7 @@ function preview({ dates = [], events = [], problem = "" }) {
       el(
         "small",
         { class: "muted" },
-        [...categories, location, description.slice(0, 80)].filter(Boolean).join(" · "),
+        [...categories, location, firstChars(description, 80)].filter(Boolean).join(" · "),
       ),
     );
   return [

@@ -4,6 +4,7 @@
  */
 import { get, part, post } from "../api.js";
 import { RESUME_HINT } from "../parts/action_dialog.js";
+import { firstChars } from "../parts/cut.js";
 import { el, toast } from "../parts/dom.js";
 import { checkField, jsonField } from "./fields.js";
 import { formDialog } from "./form.js";
@@ -27,7 +28,7 @@ export async function editAndRunAgain(id) {
       ? `${id} has completed. It runs again from the start, with new idempotency keys, and its result is replaced.`
       : `${id} keeps its id, its log and its attempts.`,
     fields: [
-      error && el("p", { class: "note bad" }, `${error.name}: ${error.message}`.slice(0, 500)),
+      error && el("p", { class: "note bad" }, firstChars(`${error.name}: ${error.message}`, 500)),
       completed ? jsonField("Payload", "payload", { rows: 8 }) : await payloadField(job, {
         rows: 8,
         advice: 'Select "From the start" to run them again.',

@@ -5,6 +5,7 @@
 import { get, part, post } from "../api.js";
 import { askSilence } from "../forms/alert_forms.js";
 import { editAndRunAgain } from "../forms/run_again.js";
+import { firstChars } from "../parts/cut.js";
 import {
   badge,
   button,
@@ -223,7 +224,7 @@ function groupRow(group, after) {
   return {
     href,
     key: id,
-    name: errorText(error).slice(0, 80),
+    name: firstChars(errorText(error), 80),
     cells: [
       [link(href, title, { class: "error-title" }), excerpt(where.filter(Boolean).join(" · "), {})],
       el("b", {}, count(group.count)),
@@ -260,7 +261,7 @@ function actions(groups, after, { suffix = "", search = "" } = {}) {
       if (able.length === 0) return null;
       const which = able.length > 1
         ? `Jobs from ${able.length} failure groups.`
-        : errorText(able[0].error).slice(0, 300);
+        : firstChars(errorText(able[0].error), 300);
       /** @type {import("../parts/job_actions.js").Filter[]} */
       const filters = able.map(({ id, held, retrying }) => ({
         failure: id,

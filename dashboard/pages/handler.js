@@ -8,6 +8,7 @@ import { paced } from "../history/pace.js";
 import { queueSelect } from "../history/queue_select.js";
 import { followHistory } from "../history/range.js";
 import { failureRateText, spanOrDash, statsTable } from "../history/stats_table.js";
+import { shorten } from "../parts/cut.js";
 import {
   badge,
   card,
@@ -281,7 +282,7 @@ function resultCell({ state, result, valuesHidden }) {
 
 /** @param {string} text */
 function clipped(text) {
-  return text.length > 120 ? `${text.slice(0, 120)}…` : text;
+  return shorten(text, 121);
 }
 
 /** @param {Record<string, string>} filter */

@@ -12,6 +12,7 @@ import { queueSelect } from "../history/queue_select.js";
 import { followHistory, storedRange } from "../history/range.js";
 import { statsTable } from "../history/stats_table.js";
 import { alertLine } from "../parts/alert_lines.js";
+import { firstChars } from "../parts/cut.js";
 import {
   card,
   editorLink,
@@ -225,7 +226,7 @@ async function showFailed(page, node) {
   }
   const rows = groups.map(({ jobId, name, queue, error, count: jobs, lastAt }) => {
     const href = `/jobs/${part(jobId)}`;
-    const text = error === null ? "" : errorText(error).slice(0, 200);
+    const text = error === null ? "" : firstChars(errorText(error), 200);
     return { href, cells: [link(href, name), queue, text, count(jobs), moment(lastAt)] };
   });
   refresh(node, table("Latest failures", FAILURE_COLUMNS, rows));

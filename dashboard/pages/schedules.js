@@ -6,6 +6,7 @@ import { call, get, part, post } from "../api.js";
 import { firesList, warningNote } from "../editors/fires.js";
 import { planGraph } from "../editors/flow_editor.js";
 import { ruleText } from "../editors/rule_fields.js";
+import { firstChars } from "../parts/cut.js";
 import { ask } from "../parts/dialogs.js";
 import {
   act,
@@ -270,7 +271,7 @@ function draw(page, { schedule, next, runs, occurrences, load }) {
         el(
           "p",
           { class: "note bad" },
-          `The last run failed: ${error.message ?? errorText(error)}`.slice(0, 500),
+          firstChars(`The last run failed: ${error.message ?? errorText(error)}`, 500),
         ),
       card("Details", { aside: jobs }, details(schedule)),
       el(

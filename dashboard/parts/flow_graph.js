@@ -7,6 +7,7 @@
  * @module
  */
 import { part } from "../api.js";
+import { shorten } from "./cut.js";
 import { el, empty, svg } from "./dom.js";
 
 /** @import * as api from "../api_types.ts" */
@@ -175,7 +176,7 @@ function edge(from, to, onFailure) {
  */
 function box(job, { x, y }) {
   /** @param {string} text */
-  const cut = (text) => text.length > KEY_CHARS ? `${text.slice(0, KEY_CHARS - 1)}…` : text;
+  const cut = (text) => shorten(text, KEY_CHARS);
   const kind = job.state === "active" ? "running" : job.state;
   const shapes = [
     svg("title", {}, `${job.key}: ${job.name}, ${job.state}`),

@@ -3,6 +3,7 @@
  * @module
  */
 import { code } from "../browse/code.js";
+import { firstChars } from "./cut.js";
 import { el, facts } from "./dom.js";
 
 /** @import * as api from "../api_types.ts" */
@@ -20,8 +21,8 @@ export function errorText(error) {
  * @param {{name: string, message: string}} error
  * @param {number} [charsMax] of the message
  */
-export function errorTitle({ name, message }, charsMax) {
-  return [el("b", {}, name), " ", el("bdi", {}, message.slice(0, charsMax))];
+export function errorTitle({ name, message }, charsMax = Infinity) {
+  return [el("b", {}, name), " ", el("bdi", {}, firstChars(message, charsMax))];
 }
 
 /**

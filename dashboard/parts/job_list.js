@@ -9,6 +9,7 @@ import { get, part } from "../api.js";
 import { editAndRunAgain } from "../forms/run_again.js";
 import { listen } from "../live.js";
 import { areValuesHidden } from "../settings.js";
+import { boundary, firstChars } from "./cut.js";
 import { button, el, empty, failure, keepingFocus, loading, show } from "./dom.js";
 import { clock, count, many } from "./format.js";
 import { actOn, COMMANDS, heldTakes } from "./job_actions.js";
@@ -229,14 +230,17 @@ async function* search(filter, { query, signal }) {
  */
 export function excerpt(text, { search = "", kind = "" }) {
   const at = search === "" ? -1 : text.toLowerCase().indexOf(search.toLowerCase());
-  const [start, end] = [Math.max(0, at - LEAD_CHARS), at + search.length];
-  const parts = at === -1 ? text.slice(0, SHOWN_CHARS) : [
-    start > 0 && "…",
-    text.slice(start, at),
-    el("mark", {}, text.slice(at, end)),
-    text.slice(end, end + SHOWN_CHARS),
+  const [start, end] = [
+    boundary(text, Math.max(0, at - LEAD_CHARS)),
+    boundary(text, at + search.length),
   ];
-  return el("div", { class: `excerpt ${kind}`, title: text.slice(0, 5 * SHOWN_CHARS) }, parts);
+  const parts = at === -1 ? firstChars(text, SHOWN_CHARS) : [
+    start > 0 && "…",
+    text.slice(start, boundary(text, at)),
+    el("mark", {}, text.slice(boundary(text, at), end)),
+    firstChars(text.slice(end), SHOWN_CHARS),
+  ];
+  return el("div", { class: `excerpt ${kind}`, title: firstChars(text, 5 * SHOWN_CHARS) }, parts);
 }
 
 /**

@@ -5,6 +5,7 @@
  * last block, so megabytes stay quick, and a selection stays where it is.
  * @module
  */
+import { firstChars } from "./cut.js";
 import { el } from "./dom.js";
 
 /** A block ends with the first line that ends after so many characters. */
@@ -74,12 +75,12 @@ export class StepText {
  */
 function endOfBlock(text, length) {
   const room = Math.max(0, BLOCK_CHARS_MAX - length);
-  const fitting = text.slice(0, room);
+  const fitting = firstChars(text, room);
   const lineEnd = fitting.indexOf("\n", BLOCK_CHARS - length);
   if (lineEnd !== -1) return lineEnd + 1;
   if (text.length <= room) return null;
   // Between two words if there are any, and never between the halves of a character.
-  return fitting.lastIndexOf(" ") + 1 || room + (/[\udc00-\udfff]/.test(text[room]) ? 1 : 0);
+  return fitting.lastIndexOf(" ") + 1 || fitting.length;
 }
 
 /**

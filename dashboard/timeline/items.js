@@ -6,6 +6,7 @@
 import { get, part } from "../api.js";
 import { code } from "../browse/code.js";
 import { rerunFrom } from "../forms/rerun.js";
+import { firstChars } from "../parts/cut.js";
 import { button, el, facts, link, show } from "../parts/dom.js";
 import { clock, count, fullMoment, many } from "../parts/format.js";
 import { hiddenValue } from "../parts/hidden_values.js";
@@ -379,10 +380,12 @@ export function errorLine(error) {
 
 /** @param {{name: string, message: string}} error */
 function shortError(error) {
-  return (error.message === "" ? error.name : errorText(error)).slice(0, ERROR_CHARS);
+  return firstChars(error.message === "" ? error.name : errorText(error), ERROR_CHARS);
 }
 
 /** @param {unknown} value */
 function briefOf(value) {
-  return value === null || value === undefined ? "" : JSON.stringify(value).slice(0, BRIEF_CHARS);
+  return value === null || value === undefined
+    ? ""
+    : firstChars(JSON.stringify(value), BRIEF_CHARS);
 }

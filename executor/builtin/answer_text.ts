@@ -34,7 +34,9 @@ export async function readText(
     whole = { bytes, truncated: truncated || whole.truncated };
   }
   const [, charset = ""] = /charset\s*=\s*"?([^\s";]+)/i.exec(headers["content-type"] ?? "") ?? [];
-  const text = legacyHookDecode(whole.bytes, normalizeEncoding(charset) ?? "utf-8");
+  const decoded = legacyHookDecode(whole.bytes, normalizeEncoding(charset) ?? "utf-8");
+  // In every encoding, the bytes of a character without its end are read as one U+FFFD.
+  const text = whole.truncated && decoded.endsWith("\ufffd") ? decoded.slice(0, -1) : decoded;
   return { status, headers, text, truncated: whole.truncated };
 }
 

@@ -13,6 +13,7 @@
  * @module
  */
 import { invalid } from "../../handler/attempt/payload_schema.ts";
+import { lastChars } from "../../runtime/cut.ts";
 import type { AttemptSecrets, JobSecrets } from "./job_secrets_driver.ts";
 import type { Redactor } from "../../runtime/secrets/redactor.ts";
 import { fitJson } from "../../handler/attempt/json.ts";
@@ -52,7 +53,7 @@ class CommandFailed extends Error {
     >,
   ) {
     const how = signal === null ? `with code ${code}` : `by ${signal}`;
-    const tail = (stderr.trim() || stdout.trim()).slice(-QUOTED_CHARS_MAX);
+    const tail = lastChars(stderr.trim() || stdout.trim(), QUOTED_CHARS_MAX);
     super(`the program ended ${how}${tail === "" ? "" : `: ${tail}`}`);
     this.code = code;
     this.signal = signal;
@@ -218,8 +219,8 @@ async function read(
     const known = pieces.add(decoder.decode(value, { stream: !ended }));
     const piece = ended ? known + pieces.end() : known;
     chars += piece.length;
-    text += piece.slice(0, OUTPUT_CHARS_MAX - text.length);
-    tail = (tail + piece).slice(-TAIL_CHARS_MAX);
+    if (text.length < OUTPUT_CHARS_MAX) text += piece;
+    tail = lastChars(tail + piece, TAIL_CHARS_MAX);
     if (!binary && piece.includes("\0")) log("[the remaining output is binary and is not logged]");
     binary ||= piece.includes("\0");
     if (!binary) lines.add(piece);

@@ -12,6 +12,7 @@
 import { invalid } from "../../handler/attempt/payload_schema.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { RETRY_NO_SOONER, retryAfterMs } from "../../actors/job/retry_after.ts";
+import { firstChars } from "../../runtime/cut.ts";
 import type { AttemptSecrets, JobSecrets } from "./job_secrets_driver.ts";
 import { fitJson } from "../../handler/attempt/json.ts";
 import type { HandlerContext } from "../../handler/define.ts";
@@ -51,7 +52,7 @@ class HttpStatusError extends Error {
   readonly [RETRY_NO_SOONER]: number;
 
   constructor(answer: TextAnswer, { expected, nowMs }: { expected: string; nowMs: number }) {
-    const excerpt = answer.text.slice(0, EXCERPT_CHARS_MAX);
+    const excerpt = firstChars(answer.text, EXCERPT_CHARS_MAX);
     super(`expected ${expected}, got ${answer.status}${excerpt === "" ? "" : `: ${excerpt}`}`);
     this.status = answer.status;
     this.retryable = isRetryableStatus(answer.status);

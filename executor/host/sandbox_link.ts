@@ -8,6 +8,7 @@
  * called at most once.
  * @module
  */
+import { firstChars } from "../../runtime/cut.ts";
 import { STOP_HOOK_MS_MAX } from "../file_hooks.ts";
 import {
   type HostEvent,
@@ -76,7 +77,7 @@ export class SandboxLink {
     this.#thread.onmessage = ({ data }: MessageEvent<LifeEvent>) => this.#hearLife(data);
     this.#thread.onerror = (event) => {
       event.preventDefault();
-      this.#fail(`its sandbox failed: ${event.message.slice(0, 2_000)}`);
+      this.#fail(`its sandbox failed: ${firstChars(event.message, 2_000)}`);
     };
     this.#thread.onmessageerror = () => this.#fail("unreadable message from the sandbox");
     const message: BootMessage = {

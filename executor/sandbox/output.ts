@@ -13,8 +13,8 @@
 export interface OutputListener {
   /** The arguments of one call of the console. */
   line(parts: readonly unknown[]): void;
-  /** Text in pieces that need not be lines. */
-  text(text: string): void;
+  /** Text or its UTF-8, in pieces that need not be lines or whole characters. */
+  text(text: string | Uint8Array): void;
 }
 
 type Write = (...args: unknown[]) => unknown;
@@ -37,8 +37,7 @@ export function redirectOutput(listener: OutputListener): void {
   const process = (globalThis as unknown as { process: NodeProcess }).process;
   redirectConsole(listener, process);
   const print = (data: unknown): number => {
-    const text = typeof data === "string" ? data : new TextDecoder().decode(data as Uint8Array);
-    listener.text(text);
+    listener.text(data as string | Uint8Array);
     return typeof data === "string" ? new TextEncoder().encode(data).length : length(data);
   };
   for (const stream of [Deno.stdout, Deno.stderr]) redirectDeno(stream, print);

@@ -180,7 +180,7 @@ export class Runner {
   }
 
   /** Text written to the process's output goes there, too, line by line. */
-  printed(text: string): void {
+  printed(text: string | Uint8Array): void {
     const attempt = this.#context.getStore() ?? this.#only();
     if (!attempt || attempt.over) return;
     attempt.printed ??= new PrintedLines((line) => attempt.ctx?.log(line));

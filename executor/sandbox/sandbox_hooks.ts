@@ -59,8 +59,10 @@ export class SandboxHooks {
     this.print(`${texts.join(" ")}\n`);
   }
 
-  print(text: string): void {
-    let bytes = new TextEncoder().encode(text);
+  print(text: string | Uint8Array): void {
+    let bytes = typeof text === "string"
+      ? new TextEncoder().encode(text)
+      : new Uint8Array(text.buffer, text.byteOffset, text.byteLength);
     while (bytes.length > 0) bytes = bytes.subarray(this.#write(bytes));
   }
 

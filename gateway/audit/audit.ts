@@ -13,6 +13,7 @@
  * @module
  */
 import type { Clock } from "../../runtime/clock.ts";
+import { firstChars } from "../../runtime/cut.ts";
 import { fullBucket, refill, take, type TokenBucket } from "../../services/rates/token_bucket.ts";
 import type { AuditNotes } from "./audit_notes.ts";
 import { AUDIT_REFUSALS_AT_ONCE, AUDIT_REFUSALS_PER_S } from "../limits.ts";
@@ -85,7 +86,7 @@ export class Audit {
     this.#sink({
       event: "audit",
       ...entry,
-      target: target.slice(0, TARGET_CHARS_MAX),
+      target: firstChars(target, TARGET_CHARS_MAX),
       outcome,
       ...(left > 0 && { leftOut: left }),
     });

@@ -5,6 +5,7 @@
 import { listEvents, readCalendar } from "../../actors/calendar/file.ts";
 import type { z } from "../../deps.ts";
 import { sha256 } from "../../runtime/builtin_module_driver.ts";
+import { firstChars } from "../../runtime/cut.ts";
 import { isWorkbook, LINE_END, TextError, textOf } from "../../runtime/files/text.ts";
 import { FileError, orFileError, SheetChoiceError } from "../../services/import/file_error.ts";
 import { type FileOptions, jobsOf } from "../../services/import/job_file.ts";
@@ -84,7 +85,7 @@ async function readJobs(
       : check(job);
     if (typeof job !== "string" && problems.length === 0) {
       jobs.push(`{"line":${line},"job":${json},"digest":"${digestOf(json, seen)}"}`);
-    } else read.errors.push({ line, why: problems.join("; ").slice(0, WHY_CHARS_MAX) });
+    } else read.errors.push({ line, why: firstChars(problems.join("; "), WHY_CHARS_MAX) });
     if (read.warnings.length >= WARNINGS_MAX) continue;
     const lost = typeof job === "string" ? [] : losses?.warnings ?? [];
     read.warnings.push(...[...lost, ...warnings].map((warning) => `line ${line}: ${warning}`));

@@ -3,6 +3,7 @@
  * @module
  */
 import type { z } from "../../deps.ts";
+import { shorten } from "../../runtime/cut.ts";
 import { CHECKED_VALUES_MAX, ECHO_CHARS_MAX, FIELD_ERRORS_MAX } from "../limits.ts";
 import { expectedForm } from "./expected_forms.ts";
 import type { FieldCode, FieldError } from "./field_errors.ts";
@@ -85,7 +86,7 @@ export function refused(
 
 /** Cuts user text for use in an error. */
 function echo(text: string): string {
-  return text.length > ECHO_CHARS_MAX ? `${text.slice(0, ECHO_CHARS_MAX)}…` : text;
+  return shorten(text, ECHO_CHARS_MAX + 1);
 }
 
 const READ_WITHOUT_VALUES =

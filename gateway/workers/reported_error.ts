@@ -8,6 +8,7 @@ import {
   type ErrorReport,
 } from "../../actors/job/attempt/error.ts";
 import { z } from "../../deps.ts";
+import { firstChars, shortenWithLength } from "../../runtime/cut.ts";
 import { redact } from "../../runtime/telemetry/redact.ts";
 
 const NAME_CHARS_MAX = 200;
@@ -42,13 +43,6 @@ export const errorSchema: z.ZodType<SentError> = z.strictObject({
   },
 }).meta({ id: "WorkerError" });
 
-/** `text` within `charsMax`; marks a cut. */
-export function cutText(text: string, charsMax: number): string {
-  if (text.length <= charsMax) return text;
-  const mark = `… [${text.length} characters, cut]`;
-  return text.slice(0, Math.max(0, charsMax - mark.length)) + mark;
-}
-
 export function boundedError(sent: SentError): ErrorReport {
   const room = { errors: NESTED_MAX.errors as number, chars: NESTED_MAX.chars as number };
   const bounded = (error: SentError, depth: number): ErrorReport => {
@@ -65,7 +59,9 @@ export function boundedError(sent: SentError): ErrorReport {
     const errors = error.errors?.slice(0, GATHERED_MAX).flatMap(nested) ?? [];
     return { ...own, ...(cause && { cause }), ...(errors.length > 0 && { errors }) };
   };
-  const bases = sent.bases?.slice(0, ERROR_BASES_MAX).map((name) => name.slice(0, NAME_CHARS_MAX));
+  const bases = sent.bases?.slice(0, ERROR_BASES_MAX).map((name) =>
+    firstChars(name, NAME_CHARS_MAX)
+  );
   return { ...bounded(sent, 0), ...(bases?.length && { bases }) };
 }
 
@@ -74,15 +70,15 @@ function textsOf(
   charsMax: number,
 ): ErrorReport {
   const kept = Object.entries(details ?? {}).slice(0, DETAILS_MAX).map(([key, value]) => [
-    key.slice(0, NAME_CHARS_MAX),
-    typeof value === "string" ? cutText(value, TEXT_CHARS_MAX) : value,
+    firstChars(key, NAME_CHARS_MAX),
+    typeof value === "string" ? shortenWithLength(value, TEXT_CHARS_MAX) : value,
   ]);
   return {
-    name: name.slice(0, NAME_CHARS_MAX),
-    message: cutText(message, charsMax),
-    ...(stack !== undefined && { stack: cutText(stack, charsMax) }),
+    name: firstChars(name, NAME_CHARS_MAX),
+    message: shortenWithLength(message, charsMax),
+    ...(stack !== undefined && { stack: shortenWithLength(stack, charsMax) }),
     ...(code !== undefined &&
-      { code: typeof code === "string" ? code.slice(0, NAME_CHARS_MAX) : code }),
+      { code: typeof code === "string" ? firstChars(code, NAME_CHARS_MAX) : code }),
     ...(kept.length > 0 &&
       { details: redact(Object.fromEntries(kept)) as NonNullable<ErrorReport["details"]> }),
   };

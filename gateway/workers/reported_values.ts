@@ -5,6 +5,7 @@
  */
 import { hasStandIn, STAND_IN_RULE } from "../../actors/job/stand_in.ts";
 import { fitsLimit, sizeRule } from "../../actors/job/value_limit.ts";
+import { firstChars } from "../../runtime/cut.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -15,7 +16,7 @@ export function whyValueTooLarge(report: unknown, bytesMax: number): string | un
     typeof text === "string" && !fitsLimit(text, bytesMax) ? sizeRule(text, bytesMax) : undefined;
   const ofResult = why(result);
   if (ofResult !== undefined) {
-    const step = kind === "step" ? ` of step ${JSON.stringify(String(name).slice(0, 200))}` : "";
+    const step = kind === "step" ? ` of step ${JSON.stringify(firstChars(String(name), 200))}` : "";
     return `the result${step} ${ofResult}`;
   }
   if ((payload ?? call ?? begin ?? payloads) === undefined) return undefined;

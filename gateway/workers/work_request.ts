@@ -49,6 +49,7 @@ import {
   type WorkerInfo,
 } from "../../dispatch/workers/protocol.ts";
 import { z } from "../../deps.ts";
+import { shortenWithLength } from "../../runtime/cut.ts";
 import { DURATION_MS_MAX } from "../../runtime/duration.ts";
 import { INSTANT_MS_END } from "../../runtime/instant.ts";
 import { inOneLine } from "../../runtime/json/part.ts";
@@ -69,7 +70,7 @@ import { check, given } from "../schemas/validate.ts";
 import { SMALL_VALUE_BYTES_MAX, VALUE_BYTES_MAX } from "../../actors/job/value_limit.ts";
 import { scheduleFields } from "./declared_payloads.ts";
 import { whyStandIn, whyValueTooLarge } from "./reported_values.ts";
-import { boundedError, cutText, errorSchema } from "./reported_error.ts";
+import { boundedError, errorSchema } from "./reported_error.ts";
 import { whyTooEarly } from "../../services/versions/handler_options.ts";
 import type { Allows } from "../../services/versions/version_gate.ts";
 
@@ -614,7 +615,10 @@ export function readReport(
       return { kind, token, seq, pause, untilMs };
     }
     case "log":
-      return { ...report, lines: report.lines.map((line) => cutText(line, LOG_LINE_CHARS_MAX)) };
+      return {
+        ...report,
+        lines: report.lines.map((line) => shortenWithLength(line, LOG_LINE_CHARS_MAX)),
+      };
     case "step": {
       const { name, result, turn, submitted = [], inner = [], position, error, backoffMs } = report;
       if (report.emitted !== undefined && error !== undefined) {

@@ -3,6 +3,7 @@
  * @module
  */
 import { ERROR_BASES_MAX } from "../../actors/job/attempt/error.ts";
+import { firstChars } from "../../runtime/cut.ts";
 import { read } from "./error_report.ts";
 import { Object } from "./primordials.ts";
 
@@ -22,7 +23,7 @@ export function classesOf(thrown: unknown): readonly string[] {
     for (let depth = 0; prototype !== null && depth < ERROR_BASES_MAX; depth++) {
       const name = read(read(prototype, "constructor"), "name");
       if (name === "Error" || name === "Object") break;
-      if (typeof name === "string" && name !== "") names.push(name.slice(0, NAME_CHARS_MAX));
+      if (typeof name === "string" && name !== "") names.push(firstChars(name, NAME_CHARS_MAX));
       prototype = Object.getPrototypeOf(prototype);
     }
   } catch {

@@ -11,6 +11,7 @@ import {
   ERROR_CHARS_MAX,
   type ErrorReport,
 } from "../../actors/job/attempt/error.ts";
+import { firstChars, lastChars, shortenWithLength } from "../../runtime/cut.ts";
 import { redact } from "../../runtime/telemetry/redact.ts";
 import { unwatched } from "./class_watch.ts";
 import { withNumbers, withNumbersAsText } from "./error_numbers.ts";
@@ -73,10 +74,8 @@ function wholeReportOf(thrown: unknown): ErrorReport {
 }
 
 /** `text` within the bound for error texts; marks a cut. */
-export function cut(text: string, charsMax: number = ERROR_CHARS_MAX): string {
-  if (text.length <= charsMax) return text;
-  const mark = `… [${text.length} characters, cut]`;
-  return text.slice(0, Math.max(0, charsMax - mark.length)) + mark;
+export function cut(text: string): string {
+  return shortenWithLength(text, ERROR_CHARS_MAX);
 }
 
 /** A property of any value; undefined when it is missing or reading it throws. */
@@ -162,7 +161,10 @@ function textsOf(
 ): ErrorReport {
   const message = read(thrown, "message");
   if (typeof message !== "string") {
-    return { name: "NonError", message: cut(`${other}${describe(thrown)}`, charsMax) };
+    return {
+      name: "NonError",
+      message: shortenWithLength(`${other}${describe(thrown)}`, charsMax),
+    };
   }
   const name = read(thrown, "name");
   const readable = readableMessage(message);
@@ -170,12 +172,13 @@ function textsOf(
   const stack = typeof written === "string" && readable !== message
     ? written.replace(message, () => readable)
     : written;
-  const told = (text: string) => cut(name === "NotCapable" ? withAdvice(text) : text, charsMax);
+  const told = (text: string) =>
+    shortenWithLength(name === "NotCapable" ? withAdvice(text) : text, charsMax);
   return {
-    name: typeof name === "string" && name !== "" ? name.slice(0, NAME_CHARS_MAX) : "Error",
+    name: typeof name === "string" && name !== "" ? firstChars(name, NAME_CHARS_MAX) : "Error",
     message: told(readable),
     ...(typeof stack === "string" &&
-      { stack: told(stack.slice(0, STACK_READ_MAX).replace(CALLERS, "")) }),
+      { stack: told(firstChars(stack, STACK_READ_MAX).replace(CALLERS, "")) }),
   };
 }
 
@@ -195,7 +198,7 @@ function factsOf(thrown: unknown): Pick<ErrorReport, "code" | "details"> {
   return {
     ...(typeof code === "number" && Number.isFinite(code) && { code }),
     ...((typeof code === "bigint" || typeof code === "string" && code !== "") &&
-      { code: `${code}`.slice(0, NAME_CHARS_MAX) }),
+      { code: firstChars(`${code}`, NAME_CHARS_MAX) }),
     ...(Object.keys(details).length > 0 && { details }),
   };
 }
@@ -210,7 +213,7 @@ function detailsOf(thrown: unknown): Details {
   const details: Record<string, unknown> = {};
   for (const [name, value] of found) {
     // The end of a program's output is the most useful part.
-    if (typeof value === "string" && value !== "") details[name] = value.slice(-TEXT_CHARS_MAX);
+    if (typeof value === "string" && value !== "") details[name] = lastChars(value, TEXT_CHARS_MAX);
     else if (["boolean", "number", "bigint"].includes(typeof value)) details[name] = value;
   }
   const kept = Object.entries(withNumbersAsText(details)).slice(0, DETAILS_MAX);
@@ -258,7 +261,7 @@ function nested(
 
 function describe(thrown: unknown): string {
   try {
-    if (typeof thrown === "string") return JSON.stringify(thrown.slice(0, ERROR_CHARS_MAX));
+    if (typeof thrown === "string") return JSON.stringify(firstChars(thrown, ERROR_CHARS_MAX));
     if (typeof thrown !== "object" || thrown === null) return String(thrown);
     if (Object.keys(thrown).length === 0 && !isPlainObject(thrown)) {
       return `a ${thrown.constructor.name}`;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { ERROR_CHARS_MAX } from "../../actors/job/attempt/error.ts";
 import { z } from "../../deps.ts";
-import { cut, isErrorReport, reportOf } from "./error_report.ts";
+import { isErrorReport, reportOf } from "./error_report.ts";
 
 Deno.test("reportOf() keeps name, message and stack", () => {
   const { name, message, stack } = reportOf(new RangeError("too far"));
@@ -144,11 +144,6 @@ Deno.test("reportOf() bounds every text (executor.E4)", () => {
   assert.equal(report.stack?.length, ERROR_CHARS_MAX);
   assert.ok(report.name.length <= 200);
   assert.ok(reportOf("t".repeat(1_000_000)).message.length <= ERROR_CHARS_MAX);
-});
-
-Deno.test("cut() leaves short texts alone", () => {
-  assert.equal(cut("abc", 3), "abc");
-  assert.equal(cut("x".repeat(101), 100).length, 100);
 });
 
 Deno.test("reportOf() says where to add a missing permission", () => {

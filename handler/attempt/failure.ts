@@ -7,6 +7,7 @@
  * Not here: the report of the error (error_report.ts).
  * @module
  */
+import { firstChars } from "../../runtime/cut.ts";
 import { parseDelay } from "../../runtime/duration.ts";
 import { parseRetryAfter, RETRY_NO_SOONER } from "../../actors/job/retry_after.ts";
 import type { AttemptOutcome } from "../../actors/job/attempt/attempt.ts";
@@ -79,7 +80,7 @@ export function readRetryAfter(value: unknown, nowMs: number): RetryAfter {
   }
   const shown = typeof value === "object"
     ? "an object"
-    : JSON.stringify(String(value).slice(0, 100));
+    : JSON.stringify(firstChars(String(value), 100));
   return {
     note: `\`retryAfter\` is ${shown}, which is not a valid time: the job's normal backoff applies`,
   };

@@ -7,6 +7,7 @@
  * Not here: the rules, which the client shares (json_writer.ts).
  * @module
  */
+import { firstChars } from "../../runtime/cut.ts";
 import { unwatched } from "./class_watch.ts";
 import { errorValue } from "./error_report.ts";
 import { METHOD, pathOf, whyUnfit, writeValue } from "./json_writer.ts";
@@ -168,16 +169,16 @@ export function scheduleAsJson<Schedule>(schedule: Schedule): Schedule {
 
 /** The beginning of `text`, if possible all of it, whose JSON has at most `charsMax` characters. */
 export function fitJson(text: string, charsMax: number): string {
-  let fitting = text.slice(0, charsMax);
+  let fitting = firstChars(text, charsMax);
   for (let json = JSON.stringify(fitting); json.length > charsMax; json = JSON.stringify(fitting)) {
-    fitting = fitting.slice(0, Math.floor(fitting.length * charsMax / json.length) - 1);
+    fitting = firstChars(fitting, fitting.length * charsMax / json.length - 1);
   }
   return fitting;
 }
 
 function reasonOf(error: unknown): string {
   try {
-    return error instanceof Error ? error.message.slice(0, 500) : "it throws when it is read";
+    return error instanceof Error ? firstChars(error.message, 500) : "it throws when it is read";
   } catch {
     return "it throws when it is read";
   }

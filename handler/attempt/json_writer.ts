@@ -9,6 +9,7 @@
  * Not here: the errors, which differ between handlers (json.ts) and the client (sdk/typescript/client/json_text.ts).
  * @module
  */
+import { firstChars } from "../../runtime/cut.ts";
 import {
   entryCount,
   isError,
@@ -54,7 +55,7 @@ export function writeValue(value: unknown, rules: WriterRules): string {
 /** `name` followed by `keys`, as in `payload.items[2]["a b"]`. */
 export function pathOf(name: string, keys: readonly string[]): string {
   return keys.reduce((path, whole) => {
-    const key = whole.slice(0, 100);
+    const key = firstChars(whole, 100);
     if (/^\d+$/.test(key)) return `${path}[${key}]`;
     if (!/^[\w$]+$/.test(key)) return `${path}[${JSON.stringify(key)}]`;
     return path === "" ? key : `${path}.${key}`;

@@ -8,10 +8,11 @@
  * dropped lines are counted.
  * @module
  */
+import { shortenWithLength } from "../../runtime/cut.ts";
 import { redact } from "../../runtime/telemetry/redact.ts";
 import { LOG_LINE_CHARS_MAX } from "../../actors/job/attempt/attempt.ts";
 import { unwatched } from "./class_watch.ts";
-import { cut, stackText } from "./error_report.ts";
+import { stackText } from "./error_report.ts";
 import { encodeForLog } from "./json.ts";
 
 /** Lines that one attempt may log at any speed: a job's journal keeps no more. */
@@ -51,10 +52,15 @@ export function boundedLog(
 /** Splits text that comes in pieces into lines, with carriage returns applied as on a terminal. */
 export class PrintedLines {
   #rest = "";
+  /** Holds the first bytes of a character until its others are printed. */
+  #decoder: TextDecoder | undefined;
 
   constructor(private readonly write: (line: string) => void) {}
 
-  add(text: string): void {
+  add(piece: string | Uint8Array): void {
+    const text = typeof piece === "string"
+      ? piece
+      : (this.#decoder ??= new TextDecoder()).decode(piece, { stream: true });
     const lines = (this.#rest + text).split(/\r?\n/);
     // One character too many, so that the log marks the cut.
     this.#rest = visible(lines.pop() ?? "").slice(0, LOG_LINE_CHARS_MAX + 1);
@@ -63,6 +69,7 @@ export class PrintedLines {
 
   /** Writes a last line without an end. */
   end(): void {
+    this.#rest += this.#decoder?.decode() ?? "";
     if (this.#rest !== "") this.write(this.#rest);
     this.#rest = "";
   }
@@ -80,7 +87,7 @@ export function logLine(parts: readonly unknown[]): string {
   const filled = typeof first === "string" && parts.length > 1 && first.includes("%")
     ? fill(first, parts.slice(1))
     : parts;
-  return cut(filled.map(shown).join(" "), LOG_LINE_CHARS_MAX);
+  return shortenWithLength(filled.map(shown).join(" "), LOG_LINE_CHARS_MAX);
 }
 
 /** `template` with its placeholders replaced, and the remaining values. */

@@ -18,6 +18,7 @@ import {
   type WaitOutcome,
   type WaitTime,
 } from "../../actors/job/attempt/waits.ts";
+import { firstChars } from "../../runtime/cut.ts";
 import type { CallEachOptions, CallOptions, WaitOptions } from "../define.ts";
 import { DURATION_FORMS, DURATION_MS_MAX, parseDelay } from "../../runtime/duration.ts";
 import { withWholeDelay } from "../../runtime/whole_delay.ts";
@@ -272,7 +273,7 @@ function timeOf(when: unknown, what: string): WaitTime {
     ? when.getTime()
     : undefined;
   if (untilMs !== undefined && untilMs < INSTANT_MS_END) return { untilMs: Math.max(0, untilMs) };
-  const shown = typeof when === "string" ? JSON.stringify(when.slice(0, 100)) : String(when);
+  const shown = typeof when === "string" ? JSON.stringify(firstChars(when, 100)) : String(when);
   throw new TypeError(
     `${what} must be a duration of up to ${DURATION_MS_MAX / 86_400_000} days ` +
       `(${DURATION_FORMS}), a Date, or a time like "2027-01-01T00:00:00Z", but is ${shown}`,

@@ -7,6 +7,7 @@ import { isExhausted, isHeld } from "../../actors/job/failure/hold.ts";
 import type { ErrorReport } from "../../actors/job/attempt/error.ts";
 import { CONTINUED_NAME } from "../../actors/job/attempt/postponement.ts";
 import { WAITING } from "../../actors/job/attempt/suspension.ts";
+import { firstChars } from "../../runtime/cut.ts";
 import { waitingFor } from "../../services/jobs/timeline.ts";
 import { decodedUrl } from "../../executor/stack_url.ts";
 import { RECOMMENDED_INIT } from "../../runtime/installation_driver.ts";
@@ -147,7 +148,7 @@ function tookText(attempt: AttemptRecord | undefined): string {
 function resultText({ result }: JobState): string {
   if (result === "null") return "";
   const cut = result.length > RESULT_CHARS_SHOWN
-    ? `${result.slice(0, RESULT_CHARS_SHOWN)}…`
+    ? `${firstChars(result, RESULT_CHARS_SHOWN)}…`
     : result;
   return `  ${cut}`;
 }

@@ -15,6 +15,7 @@
  */
 import { fallBackTo, reportIfBug } from "../caught_bug.ts";
 import type { Clock } from "../clock.ts";
+import { shorten } from "../cut.ts";
 import { Fault, LockFault } from "../fault.ts";
 import { LARGE_ACTOR_CHARS, LARGE_PROBE_BYTES, SESSION_RENEW_MS } from "../limits.ts";
 import { linkCheckOf } from "../store/link_check.ts";
@@ -225,5 +226,5 @@ async function fails(call: Promise<unknown> | undefined): Promise<boolean> {
 }
 
 function shortened(error: string): string {
-  return error.length <= ERROR_CHARS_MAX ? error : `${error.slice(0, ERROR_CHARS_MAX - 1)}…`;
+  return shorten(error, ERROR_CHARS_MAX);
 }

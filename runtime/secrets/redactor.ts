@@ -9,6 +9,7 @@
  * secret.RD2. Only a possible beginning of a secret is held back from a text.
  * @module
  */
+import { firstChars } from "../cut.ts";
 
 /** Replaces a secret. */
 const MARK = "[secret]";
@@ -52,7 +53,7 @@ export class Redactor {
       cleaned += text.slice(at, index) + MARK;
       at = index + length;
     }
-    return cleaned + text.slice(at, Math.max(at, end));
+    return cleaned + firstChars(text.slice(at), end - at);
   }
 
   /** Cleans one text that comes in pieces. */

@@ -11,6 +11,7 @@
  * invalid cursor is a bug of their caller.
  * @module
  */
+import { firstChars } from "../cut.ts";
 import { invariant } from "../fault.ts";
 
 const CURSOR_PATTERN = /^c[0-9a-z]{1,10}$/;
@@ -36,6 +37,6 @@ export function turnedCursor(text: string, order: "newest" | "oldest"): string {
 
 /** The serial in `text`; throws `InvariantError` when it is no cursor. */
 export function decodeCursor(text: string): number {
-  invariant(isCursor(text), `not a cursor: ${JSON.stringify(text.slice(0, 40))}`);
+  invariant(isCursor(text), `not a cursor: ${JSON.stringify(firstChars(text, 40))}`);
   return parseInt(text.slice(1), RADIX);
 }

@@ -9,6 +9,7 @@
  * characters.
  * @module
  */
+import { shorten } from "../cut.ts";
 
 /** Replaces a secret. */
 export const REDACTED = "[redacted]";
@@ -87,7 +88,7 @@ function error(value: Error, place: Place): Record<string, unknown> {
 /** `value` without secrets, cut at {@link TEXT_CHARS_MAX} (telemetry.R2). */
 export function redactText(value: string): string {
   // The cut may split a secret; its beginning is still recognised by the text before it.
-  const cut = value.length > TEXT_CHARS_MAX ? `${value.slice(0, TEXT_CHARS_MAX)}…` : value;
+  const cut = shorten(value, TEXT_CHARS_MAX + 1);
   return cut.replace(URL_PASSWORD, `$1:${REDACTED}@`)
     .replace(SHOWN, `$1${REDACTED}`)
     .replace(QUERY_SECRET, `$1${REDACTED}`);

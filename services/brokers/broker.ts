@@ -2,6 +2,7 @@
  * Broker: loads a connection's client, reads its secrets, and keeps them out of error messages.
  * @module
  */
+import { firstChars } from "../../runtime/cut.ts";
 import { SECRET_STORE, Secrets } from "../../runtime/secrets/secrets_driver.ts";
 import { withCertificateAdvice } from "../../runtime/certificate_advice.ts";
 import { serverCheck } from "../../runtime/server_check_driver.ts";
@@ -45,7 +46,7 @@ export class Broker {
   describe(error: unknown): string {
     const message = error instanceof Error ? error.message || error.name : String(error);
     const advised = withCertificateAdvice(message, `connections.${this.name}.tls.caFile`);
-    return this.#secrets.clean(advised).slice(0, ERROR_CHARS_MAX);
+    return firstChars(this.#secrets.clean(advised), ERROR_CHARS_MAX);
   }
 
   /** Loads the client, unless it is loaded. */

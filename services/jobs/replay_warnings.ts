@@ -11,6 +11,7 @@ import type { WarningSource } from "../../dispatch/attempts_driver.ts";
 import { fallBackTo } from "../../runtime/caught_bug.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { Channel, Nodes } from "../../runtime/cluster/nodes_driver.ts";
+import { firstChars } from "../../runtime/cut.ts";
 import type { Log } from "../../runtime/telemetry/log.ts";
 
 /** How long a warning is listed after it was last seen, ms. */
@@ -62,7 +63,7 @@ export class ReplayWarnings {
 
   /** `line` begins with `REPLAY_WARNING`. */
   note(line: string, { isRemote, ...source }: WarningSource): void {
-    const text = line.slice(REPLAY_WARNING.length).slice(0, TEXT_CHARS_MAX).toWellFormed();
+    const text = firstChars(line.slice(REPLAY_WARNING.length), TEXT_CHARS_MAX).toWellFormed();
     const warning = { ...source, text, seenAtMs: this.options.clock.wallMs() };
     putFirst(this.#seen, warning);
     if (!isRemote) this.#logOnce(warning);

@@ -24,6 +24,7 @@ import {
   type Signal,
   type StepUndo,
 } from "../../actors/job/waits/state.ts";
+import { firstChars } from "../../runtime/cut.ts";
 import { actorId } from "../../runtime/ids.ts";
 import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
@@ -207,7 +208,7 @@ function endOf(
   error: ErrorReport | undefined,
 ): Pick<TimelineEntry, "state" | "result" | "error"> {
   if (error !== undefined) {
-    const message = error.message.slice(0, TIMELINE_RESULT_CHARS_MAX);
+    const message = firstChars(error.message, TIMELINE_RESULT_CHARS_MAX);
     return { state: "failed", error: { name: error.name, message } };
   }
   const isLong = result !== undefined && result.length > TIMELINE_RESULT_CHARS_MAX;

@@ -303,6 +303,15 @@ Deno.test("command bounds what a program prints", async () => {
       await run("command", { argv: ["/bin/sh", "-c", "head -c 5000000 /dev/zero"] }),
     ) as { stdout: string };
     assert.match(stdout, /more, cut\]$/);
+    for (const odd of ["", "a"]) {
+      const print = `printf '${odd}'; yes 😀 | head -n 300000 | tr -d '\\n'; printf '${odd}'`;
+      const result = resultOf(await run("command", { argv: ["/bin/sh", "-c", print] }));
+      assert.match((result as { stdout: string }).stdout, /^a?😀+\n\[\d+ more, cut\]$/u);
+      const { message } = errorOf(
+        await run("command", { argv: ["/bin/sh", "-c", `${print}; exit 1`] }),
+      );
+      assert.match(message, /: 😀+a?$/u);
+    }
   });
 });
 

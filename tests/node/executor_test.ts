@@ -175,7 +175,7 @@ executorSuite("an executor", {
     assert.deepEqual(value(await run("good", { act: "print" })), { tags: ["x"] });
     const table = logs.splice(0, 5);
     assert.match(table.join("\n"), /index.* a .*\n.*\n.* 0 .* 1 /);
-    assert.deepEqual(logs.splice(0), ["by process", "by descriptor", "by Deno"]);
+    assert.deepEqual(logs.splice(0), ["by process", "é😀", "by descriptor", "by Deno"]);
     assert.equal((await run("good", { act: "hang" }, { timeoutMs: 200 })).kind, "timeout");
     assert.deepEqual(logs, ["round 1", "round 2"]);
   },

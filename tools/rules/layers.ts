@@ -107,6 +107,7 @@ export const LAYERS: readonly Layer[] = [
     mayImport: [
       "handler/attempt/real_timer.ts",
       "handler/attempt/running_attempt.ts",
+      "runtime/cut.ts",
       "runtime/environment_driver.ts",
       "runtime/version.ts",
       "sdk/typescript/bullmq/**",
@@ -128,6 +129,7 @@ export const LAYERS: readonly Layer[] = [
       "handler/attempt/sent_signal.ts",
       "handler/attempt/plain_value.ts",
       "runtime/arguments.ts",
+      "runtime/cut.ts",
       "runtime/environment_driver.ts",
       "runtime/json/values.ts",
       "runtime/whole_delay.ts",

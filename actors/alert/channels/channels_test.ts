@@ -191,3 +191,24 @@ Deno.test("the heading of webhook.paused keeps the beginning that mail filters l
   const heading = headingOf(notificationOf({ kind: "webhook.paused", labels: {} }));
   assert.equal(heading, "A webhook was paused or keeps failing");
 });
+
+Deno.test("no channel sends half a character, whether a cut or a user has made it", () => {
+  for (const text of ["😀".repeat(900), `a${"😀".repeat(900)}`, "a\ud83d b\ude00"]) {
+    const sample = { subject: text, message: text, atMs: NOW_MS };
+    const labels = { queue: text, name: text };
+    const notice = notificationOf({ rule: text, labels, first: sample, last: sample });
+    const link = linkOf(notice, publicUrl);
+    const messages = [
+      slackMessage(notice, { url, link }),
+      pagerDutyMessage(notice, { url, link, routingKey: "R".repeat(32) }),
+      webhookMessage(notice, { ...facts, url, link }),
+      alertmanagerMessage([notice], { url, token: null, nowMs: facts.nowMs, publicUrl }),
+      { body: JSON.stringify(mailMessage(notice, { ...facts, from: "a@b", to: ["c@d"] })) },
+    ];
+    for (const { body } of messages) {
+      assert.equal(/\\ud[89a-f]../.exec(body)?.[0], undefined);
+      if (text.isWellFormed()) assert.doesNotMatch(body, /\ufffd/);
+      else assert.match(body, /a\ufffd b\ufffd/);
+    }
+  }
+});

@@ -3,8 +3,8 @@
  * Source: RFC 5322 §3.6.4 (identification fields), RFC 3834 §5 (Auto-Submitted).
  * @module
  */
+import { shorten } from "../../../runtime/cut.ts";
 import { type AlertNotification, detailsOf, severityOf, summaryOf } from "../notification.ts";
-import { cutText } from "./http_message.ts";
 
 /** Longest subject, characters: what mail programs show. */
 const SUBJECT_CHARS_MAX = 200;
@@ -35,7 +35,7 @@ export function mailMessage(
   return {
     from,
     to,
-    subject: cutText(`[Orrery] ${summaryOf(notification)}`, SUBJECT_CHARS_MAX),
+    subject: shorten(`[Orrery] ${summaryOf(notification)}`, SUBJECT_CHARS_MAX).toWellFormed(),
     text: [
       summaryOf(notification),
       "",
@@ -43,7 +43,7 @@ export function mailMessage(
       ...(link === null ? [] : ["", link]),
       "",
     ]
-      .join("\n"),
+      .join("\n").toWellFormed(),
     messageId: idText(id, installation),
     headers: {
       "In-Reply-To": thread,

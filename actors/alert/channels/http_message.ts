@@ -10,7 +10,7 @@ export interface HttpMessage {
   readonly body: string;
 }
 
-/** A POST of JSON. */
+/** A POST of JSON. Half a character in a user's text becomes U+FFFD, because a strict receiver would refuse it. */
 export function jsonMessage(
   url: string,
   body: unknown,
@@ -19,11 +19,9 @@ export function jsonMessage(
   return {
     url,
     headers: { "content-type": "application/json", "user-agent": "orrery", ...headers },
-    body: JSON.stringify(body),
+    body: JSON.stringify(
+      body,
+      (_, value) => typeof value === "string" ? value.toWellFormed() : value,
+    ),
   };
-}
-
-/** `text` within `max` characters. */
-export function cutText(text: string, max: number): string {
-  return text.length <= max ? text : `${text.slice(0, max - 1)}…`;
 }

@@ -4,6 +4,7 @@
  * Source: developer.pagerduty.com, "PD-CEF" and "Send an Alert Event".
  * @module
  */
+import { shorten } from "../../../runtime/cut.ts";
 import {
   type AlertNotification,
   detailsOf,
@@ -11,7 +12,7 @@ import {
   severityOf,
   summaryOf,
 } from "../notification.ts";
-import { cutText, type HttpMessage, jsonMessage } from "./http_message.ts";
+import { type HttpMessage, jsonMessage } from "./http_message.ts";
 
 const SUMMARY_CHARS_MAX = 1_024;
 
@@ -33,7 +34,7 @@ export function pagerDutyMessage(
     client: "Orrery",
     ...(link !== null && { client_url: link, links: [{ href: link, text: "Show it in Orrery" }] }),
     payload: {
-      summary: cutText(summaryOf(notification), SUMMARY_CHARS_MAX),
+      summary: shorten(summaryOf(notification), SUMMARY_CHARS_MAX),
       source: labels.node || labels.queue || labels.schedule || last.subject || "orrery",
       severity: severityOf(kind),
       timestamp: new Date(openedAtMs).toISOString(),

@@ -3,8 +3,9 @@
  * Source: api.slack.com, "Sending messages using incoming webhooks", Block Kit reference (limits).
  * @module
  */
+import { shorten } from "../../../runtime/cut.ts";
 import { type AlertNotification, detailsOf, headingOf, summaryOf } from "../notification.ts";
-import { cutText, type HttpMessage, jsonMessage } from "./http_message.ts";
+import { type HttpMessage, jsonMessage } from "./http_message.ts";
 
 /** Slack's bounds, characters: of a header's text, and of a section's. */
 const HEADER_CHARS_MAX = 150;
@@ -20,8 +21,8 @@ export function slackMessage(
   const { status, quieted } = notification;
   const over = quieted ? ":grey_question:" : ":white_check_mark:";
   const icon = status === "firing" ? ":rotating_light:" : over;
-  const summary = cutText(summaryOf(notification), SECTION_CHARS_MAX / ESCAPED_CHARS_MAX);
-  const details = cutText(
+  const summary = shorten(summaryOf(notification), SECTION_CHARS_MAX / ESCAPED_CHARS_MAX);
+  const details = shorten(
     detailsOf(notification).join("\n"),
     SECTION_CHARS_MAX / ESCAPED_CHARS_MAX,
   );
@@ -35,7 +36,7 @@ export function slackMessage(
         type: "header",
         text: {
           type: "plain_text",
-          text: cutText(`${icon} ${headingOf(notification)}`, HEADER_CHARS_MAX),
+          text: shorten(`${icon} ${headingOf(notification)}`, HEADER_CHARS_MAX),
           emoji: true,
         },
       },

@@ -6,6 +6,7 @@
  * @module
  */
 import type { Clock } from "../../../runtime/clock.ts";
+import { firstChars } from "../../../runtime/cut.ts";
 import { retryAfterMs } from "../../job/retry_after.ts";
 import { isPublicAddress } from "../../../runtime/http/addresses.ts";
 import { type Answer, performExchange } from "../../../runtime/http/http_request.ts";
@@ -68,7 +69,7 @@ function refusedBy(
   secrets: Secrets,
   nowMs: number,
 ): DeliveryError {
-  const excerpt = secrets.clean(new TextDecoder().decode(body)).slice(0, EXCERPT_CHARS_MAX);
+  const excerpt = firstChars(secrets.clean(new TextDecoder().decode(body)), EXCERPT_CHARS_MAX);
   return new DeliveryError(
     `the receiver answered ${status}${excerpt === "" ? "" : `: ${excerpt}`}`,
     {

@@ -2,6 +2,7 @@
  * The error of an attempt or a step, as it is reported and stored.
  * @module
  */
+import { shorten } from "../../../runtime/cut.ts";
 
 /** An error for users: bounded, without secrets of the node. */
 export interface ErrorReport {
@@ -40,7 +41,7 @@ export function briefError(
   const room = charsMax - message.length;
   return {
     name,
-    message: room >= 0 ? message : message.slice(0, charsMax - 1) + "…",
+    message: shorten(message, charsMax),
     ...(code !== undefined && { code }),
     ...(cause !== undefined && room > 0 && { cause: briefError(cause, room) }),
   };

@@ -4,6 +4,7 @@
  * Libraries report durations, because their clocks may differ from the node's.
  * @module
  */
+import { firstChars } from "../../../runtime/cut.ts";
 import type { ErrorReport } from "./error.ts";
 
 /** Tries in one report, and the characters of each one's error: they are in the job's head. */
@@ -67,7 +68,7 @@ export function begunStepOf(
 
 /** What is kept of the error of a try that isn't stored. */
 export function cutError({ name, message }: BegunError): BegunError {
-  const cut = (text: string) => text.slice(0, BEGUN_ERROR_CHARS_MAX).toWellFormed();
+  const cut = (text: string) => firstChars(text, BEGUN_ERROR_CHARS_MAX).toWellFormed();
   return { name: cut(name), message: cut(message) };
 }
 

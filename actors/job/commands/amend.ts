@@ -3,6 +3,7 @@
  * A running attempt doesn't notice. Users remove secrets in this way, so nothing keeps the previous values.
  * @module
  */
+import { firstChars } from "../../../runtime/cut.ts";
 import { LOG_LINE_CHARS_MAX } from "../attempt/attempt.ts";
 import { whyNotReplaced } from "../collect/list.ts";
 import type { JobAmendment } from "../spec.ts";
@@ -40,6 +41,6 @@ export function amend(
   const step = payload === job.spec.payload && !retention ? changed : withBody(changed);
   if (log.length === 0) return step;
   const time = new Date(nowMs).toISOString();
-  const texts = log.map((line) => `${time} ${line}`.slice(0, LOG_LINE_CHARS_MAX));
+  const texts = log.map((line) => firstChars(`${time} ${line}`, LOG_LINE_CHARS_MAX));
   return { ...step, carries: { ...step.carries, lines: { stream: LOG_STREAM, texts } } };
 }

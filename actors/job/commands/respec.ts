@@ -3,6 +3,7 @@
  * transition that changes it.
  * @module
  */
+import { firstChars } from "../../../runtime/cut.ts";
 import { draftOfDeadline } from "../../deadline/behaviour.ts";
 import { LOG_LINE_CHARS_MAX } from "../attempt/attempt.ts";
 import { encodeSpec } from "../codec.ts";
@@ -30,7 +31,7 @@ export function withFormerPayload(
   const { payload } = job.spec;
   if (payload === step.state.spec.payload) return step;
   const line = `${new Date(nowMs).toISOString()} ${why}; the previous payload was ${payload}`;
-  const lines = { stream: LOG_STREAM, texts: [line.slice(0, LOG_LINE_CHARS_MAX)] };
+  const lines = { stream: LOG_STREAM, texts: [firstChars(line, LOG_LINE_CHARS_MAX)] };
   return { ...step, carries: { ...step.carries, lines } };
 }
 

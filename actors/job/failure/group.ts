@@ -96,6 +96,7 @@ export function openGroupOf(id: string): string {
 
 function essenceOf(error: ErrorReport | null | undefined): unknown {
   if (!error) return null;
+  // Not `firstChars`: this text is only hashed, and stored jobs must keep their group.
   const [line = ""] = error.message.trimStart().slice(0, MESSAGE_CHARS).split("\n");
   const text = line.replace(TELLING_OR_VALUE, (_, kept) => kept ?? "*");
   const { status, statusCode, exitCode } = error.details ?? {};

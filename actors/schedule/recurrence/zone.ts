@@ -12,6 +12,7 @@
  * Not here: the treatment of gaps and overlaps (zoned.ts).
  * @module
  */
+import { firstChars } from "../../../runtime/cut.ts";
 import { InvalidRuleError } from "./occurrence.ts";
 import { systemVStretch } from "./system_v.ts";
 
@@ -96,7 +97,7 @@ export class TimeZone {
     } catch {
       throw new InvalidRuleError(
         "timezone",
-        `"${name.slice(0, 60)}" is not a known time zone: give an IANA name such as ` +
+        `"${firstChars(name, 60)}" is not a known time zone: give an IANA name such as ` +
           "Europe/Berlin",
       );
     }

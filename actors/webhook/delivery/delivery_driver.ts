@@ -9,6 +9,7 @@
  * @module
  */
 import type { Clock } from "../../../runtime/clock.ts";
+import { firstChars } from "../../../runtime/cut.ts";
 import type { ActorId } from "../../../runtime/ids.ts";
 import { retryAfterMs } from "../../job/retry_after.ts";
 import type { ActorHost } from "../../host_driver.ts";
@@ -305,7 +306,7 @@ function unsentOf(
 
 function outcomeOf({ status, headers, body }: Answer, secrets: Secrets, nowMs: number): Outcome {
   if (status >= 200 && status < 300) return null;
-  const excerpt = secrets.clean(new TextDecoder().decode(body)).slice(0, EXCERPT_CHARS_MAX);
+  const excerpt = firstChars(secrets.clean(new TextDecoder().decode(body)), EXCERPT_CHARS_MAX);
   const message = `the receiver answered ${status}${excerpt === "" ? "" : `: ${excerpt}`}`;
   return {
     message,

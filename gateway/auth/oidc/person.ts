@@ -9,6 +9,7 @@
  * Source: OpenID Connect Core §5.1, §5.7.
  * @module
  */
+import { firstChars } from "../../../runtime/cut.ts";
 
 /** What a provider claims. */
 export type Claims = Readonly<Record<string, unknown>>;
@@ -72,5 +73,5 @@ export function claimAt(claims: Claims, path: string): unknown {
 
 /** Names go into logs, jobs and pages: one line of visible text. */
 function shown(name: string): string {
-  return name.replaceAll(/[\p{C}\p{Z}]+/gu, " ").trim().slice(0, NAME_CHARS_MAX);
+  return firstChars(name.replaceAll(/[\p{C}\p{Z}]+/gu, " ").trim(), NAME_CHARS_MAX);
 }

@@ -8,6 +8,7 @@
  * @module
  */
 import { certificateAdvice } from "../../../runtime/certificate_advice.ts";
+import { firstChars } from "../../../runtime/cut.ts";
 import type { openid } from "./deps.ts";
 import type { Tokens } from "./tokens.ts";
 
@@ -65,7 +66,7 @@ export async function providerErrorOf(
       (text, secret) => secret ? text.replaceAll(secret, "[redacted]") : text,
       [refusal.code, refusal.description].filter(Boolean).join(": "),
     );
-    const description = text.slice(0, DESCRIPTION_CHARS_MAX);
+    const description = firstChars(text, DESCRIPTION_CHARS_MAX);
     return Object.assign(refusalError(refusal.code, host, error), { description });
   }
   const { code, cause, message } = error as { code?: string; cause?: unknown; message?: string };

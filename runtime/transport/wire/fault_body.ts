@@ -4,6 +4,7 @@
  * An unknown code, from a newer peer, becomes `timeout`: the only one that leaves the outcome open.
  * @module
  */
+import { firstChars } from "../../cut.ts";
 import { Fault, type FaultCode } from "../../fault.ts";
 
 /** The body: `message` is the fault's, with its operation in front. */
@@ -30,7 +31,7 @@ const TEXT_CHARS_MAX = 2_000;
 export function bodyOfFault({ op, code, message }: Fault): FaultBody {
   const prefix = `${op}: `;
   const text = message.startsWith(prefix) ? message.slice(prefix.length) : message;
-  return { op: op.slice(0, TEXT_CHARS_MAX), code, message: text.slice(0, TEXT_CHARS_MAX) };
+  return { op: firstChars(op, TEXT_CHARS_MAX), code, message: firstChars(text, TEXT_CHARS_MAX) };
 }
 
 /** The fault in `body`; anything else becomes a `timeout`. */

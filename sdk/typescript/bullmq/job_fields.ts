@@ -216,7 +216,8 @@ function durationOf(ms: unknown): number {
 export function uniqueKeyOf(queue: string, id: string): string {
   const key = `${queue}:${id}`;
   const hash = key.length > KEY_CHARS_MAX ? hashOf(key) : "";
-  return key.slice(0, KEY_CHARS_MAX - hash.length) + hash;
+  // Not `firstChars`: stored keys must stay the same, and the node reads half a character as U+FFFD.
+  return key.slice(0, KEY_CHARS_MAX - hash.length).toWellFormed() + hash;
 }
 
 /** A rate's span is at least a second. */

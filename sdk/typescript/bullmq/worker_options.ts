@@ -3,6 +3,7 @@
  * BullMQ's words.
  * @module
  */
+import { firstChars } from "../../../runtime/cut.ts";
 import { warnOfOptions, warnOnce } from "./differences.ts";
 import type { WorkerOptions } from "./options.ts";
 
@@ -60,7 +61,7 @@ export function settingsOf(
   { name, concurrency, lockDuration }: WorkerOptions,
 ): { name: string; concurrency: number; lease: number } {
   return {
-    name: String(name ?? queueName).slice(0, NAME_CHARS_MAX),
+    name: firstChars(String(name ?? queueName), NAME_CHARS_MAX),
     concurrency: slotsOf(concurrency!),
     lease: Math.min(Math.max(Math.ceil(lockDuration!), LOCK_MS.min), LOCK_MS.max),
   };

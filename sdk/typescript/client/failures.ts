@@ -2,6 +2,7 @@
  * Failures: what a call of the client can reject with, beside the reason of its own signal.
  * @module
  */
+import { firstChars } from "../../../runtime/cut.ts";
 import type { Problem } from "./api_types.ts";
 import type { ErrorReport, Job } from "./shapes.ts";
 import type { ResponseHead } from "./transport.ts";
@@ -162,7 +163,7 @@ export function problemOf(response: ResponseHead, text: string): ProblemDocument
 
 /** What an answer says that is not a node's. The query of a redirect may have a token. */
 export function detailOf(status: number, location: string | null, text: string): string {
-  if (status < 300 || status >= 400) return text.slice(0, 200);
+  if (status < 300 || status >= 400) return firstChars(text, 200);
   const target = location?.split("?")[0] ?? "another address";
   return `the server redirects to ${target}: use the address at which Orrery itself answers`;
 }

@@ -3,6 +3,7 @@
  * @module
  */
 import type { JobState, JobStateName } from "../../../actors/job/state.ts";
+import { firstChars } from "../../../runtime/cut.ts";
 import type { ActorId } from "../../../runtime/ids.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import type { BulkRequest, Unmet } from "../requests.ts";
@@ -51,7 +52,7 @@ export class DryRun {
     const earlier = this.#states.get(state) ?? 0;
     this.#states.set(state, earlier + 1);
     if (this.#examples.length < EXAMPLES_MAX) {
-      const payloadStart = payload.slice(0, PAYLOAD_CHARS_MAX).toWellFormed();
+      const payloadStart = firstChars(payload, PAYLOAD_CHARS_MAX).toWellFormed();
       this.#examples.push({ id, name, state, payloadStart });
     }
   }

@@ -17,6 +17,7 @@ import { isChildId } from "../../../actors/job/submitting/child_ids.ts";
 import { mustPark } from "../../../actors/job/upfront.ts";
 import { attachedChildrenOf } from "../../../actors/job/waits/outbox.ts";
 import { covers } from "../../../actors/queue/namespaces.ts";
+import { firstChars } from "../../../runtime/cut.ts";
 import { type ActorId, actorId } from "../../../runtime/ids.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { isChosen } from "../bulk/choice.ts";
@@ -61,7 +62,9 @@ export function selectedJob(id: ActorId, whole: JobState): KnownJob {
 
 /** A copy, because a slice would keep the whole text in memory. */
 function startOf(text: string): string {
-  return text.length <= PAYLOAD_CHARS_MAX ? text : [...text.slice(0, PAYLOAD_CHARS_MAX)].join("");
+  return text.length <= PAYLOAD_CHARS_MAX
+    ? text
+    : [...firstChars(text, PAYLOAD_CHARS_MAX)].join("");
 }
 
 /** Tells whether the job has finished, or its attempt is being stopped. */

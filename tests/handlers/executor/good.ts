@@ -76,6 +76,9 @@ export default defineJob<{ act: string; ms?: number; n?: number; announce?: bool
         console.table([{ a: 1 }]);
         process.stdout.write("by pro");
         process.stdout.write("cess\n");
+        for (const byte of new TextEncoder().encode("é😀\n")) {
+          process.stdout.write(Uint8Array.of(byte));
+        }
         fs.writeSync(2, "by descriptor\n");
         await Deno.stderr.write(new TextEncoder().encode("by Deno"));
         return new Map([["tags", new Set(["x"])]]);

@@ -9,6 +9,7 @@
  * that can only be, or may also be, of another dialect than the given one is refused, with the way to name its dialect.
  * @module
  */
+import { shorten } from "../../../../runtime/cut.ts";
 import type { CronDialect } from "../../spec.ts";
 import { InvalidRuleError } from "../occurrence.ts";
 import type { FieldKind } from "./field.ts";
@@ -155,5 +156,5 @@ function wrong(message: string): InvalidRuleError {
 
 /** A short quotation of the text. */
 export function quoted(text: string): string {
-  return text.length <= 60 ? text : `${text.slice(0, 60)}…`;
+  return shorten(text, 61);
 }

@@ -8,6 +8,7 @@
  * Not here: allowed combinations (combinations.ts).  Source: RFC 5545 § 3.3.10.
  * @module
  */
+import { shorten } from "../../../../runtime/cut.ts";
 import { DAY_SECONDS, dayNumber, monthLength } from "./calendar.ts";
 import {
   FREQUENCIES,
@@ -192,5 +193,5 @@ function refusal(name: string, value: string, problem: string): RruleError {
 
 /** A short quotation of the text. */
 function quoted(text: string): string {
-  return JSON.stringify(text.length > 40 ? `${text.slice(0, 40)}…` : text);
+  return JSON.stringify(shorten(text, 41));
 }
