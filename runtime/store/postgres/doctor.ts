@@ -123,7 +123,7 @@ function* checkUpkeep({ autovacuum, freeConnections }: Health): Findings {
     yield warning(
       "store",
       `PostgreSQL has ${Math.max(0, freeConnections)} free connections, and each node needs 3: ` +
-        "raise max_connections, or use a pooler",
+        "raise max_connections or the CONNECTION LIMIT of the role or database, or use a pooler",
     );
   }
 }

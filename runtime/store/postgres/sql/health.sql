@@ -1,9 +1,21 @@
 -- What the doctor looks at, beyond server.sql. $1 is the store's schema.
 select json_build_object(
   'autovacuum', current_setting('autovacuum') = 'on' and current_setting('track_counts') = 'on',
-  'freeConnections', current_setting('max_connections')::int4
-    - current_setting('superuser_reserved_connections')::int4
-    - (select sum(numbackends) from pg_stat_database),
+  'freeConnections', (
+    select least(
+      current_setting('max_connections')::int4
+        - current_setting('superuser_reserved_connections')::int4
+        -- PostgreSQL 16 and later have this role and this setting.
+        - case when exists(select from pg_roles where rolname = 'pg_use_reserved_connections' and not pg_has_role(oid, 'usage'))
+          then current_setting('reserved_connections', true)::int4 else 0 end
+        - (select sum(numbackends) from pg_stat_database),
+      case when not rolsuper then least(
+        nullif(rolconnlimit, -1) - (select count(*) from pg_stat_activity where usename = rolname),
+        nullif(datconnlimit, -1) - (select numbackends from pg_stat_database where datid = d.oid)
+      ) end
+    )
+    from pg_roles, pg_database d where rolname = session_user and datname = current_database()
+  ),
   -- Only their names: an ordinary role doesn't see their states.
   'standbys', array(select lower(application_name) from pg_stat_replication),
   'bytes', (
