@@ -41,6 +41,8 @@ Deno.test("the packages require the versions that the manual names, and CI pins 
     [".ci/run", `redis-server=${platform("Redis").oldest} `],
     [".ci/run", `postgresql=${platform("PostgreSQL").oldest} `],
     [".ci/run", `mongodb=${platform("MongoDB").oldest})`],
+    [".ci/run", `NEWEST=(redis-server=${latest("Redis")} valkey-server=${latest("Valkey")} `],
+    [".ci/run", `postgresql=${latest("PostgreSQL")?.split(";")[0]})`],
   ] as const;
   assert.deepEqual(expected.filter(([path, text]) => !textOf(path).includes(text)), []);
 });

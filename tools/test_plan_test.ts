@@ -39,7 +39,7 @@ Deno.test("each heavy suite has files and a task", () => {
 Deno.test("every suite is a part of CI: by itself, in `.ci/run all`, and on GitHub", () => {
   const wordsIn = (path: string, lines: RegExp) =>
     Deno.readTextFileSync(path).match(lines)?.join(" ").split(/[ |,]+/).sort();
-  const parts = ["gate", "test", "oldest", ...HEAVY_SUITES.map(({ name }) => name)]
+  const parts = ["gate", "test", "oldest", "newest", ...HEAVY_SUITES.map(({ name }) => name)]
     .sort();
   assert.deepEqual(wordsIn(".ci/run", /(?<=^PARTS=\()[a-z ]+/gm), parts);
   assert.deepEqual(wordsIn(".ci/run", /(?<=^run_part\(\)[^}]*^ {4})[a-z |]+(?=\))/gm), parts);

@@ -39,6 +39,7 @@ jobs:
           - sdk
           - upgrades
           - oldest
+          - newest
     steps:
       - uses: actions/checkout@v7
         with:

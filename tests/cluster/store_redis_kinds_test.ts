@@ -39,7 +39,7 @@ Deno.test(
   { ignore },
   async () => {
     await using primary = await RedisProcess.start();
-    await using replica = await RedisProcess.start(["--replicaof", `127.0.0.1 ${primary.port}`]);
+    await using replica = await RedisProcess.start(["--replicaof", "127.0.0.1", `${primary.port}`]);
     await untilReplicated(replica);
     const store = await open(primary.url, { durability: "replicated" });
     try {

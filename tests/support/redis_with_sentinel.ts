@@ -26,7 +26,7 @@ export class RedisWithSentinel implements AsyncDisposable {
     } = {},
   ): Promise<RedisWithSentinel> {
     const primary = await RedisProcess.start(COPY_AT_ONCE, machine);
-    const following = [...COPY_AT_ONCE, "--replicaof", `${machine.address} ${primary.port}`];
+    const following = [...COPY_AT_ONCE, "--replicaof", machine.address, `${primary.port}`];
     const replicas = await Promise.all(
       Array.from(
         { length },
