@@ -77,6 +77,8 @@ export const REDIS_REPLICA_LAG_MS = 2_000;
 export const REDIS_REPLICA_GRACE_MS = 3_000;
 /** Longest pause between attempts to reach a Redis that is unreachable, ms. */
 export const REDIS_RECONNECT_MAX_MS = 500;
+/** How often a client asks whether Redis has loaded its data. */
+export const REDIS_LOADING_LOOK_MS = 200;
 /** After this long, the next renewal of a session also asks Redis whether it keeps jobs, ms. */
 export const REDIS_SETTINGS_CHECK_MS = 3_000;
 /**

@@ -40,3 +40,23 @@ Deno.test("MongoDB on another machine gets a plain password only if the URL says
     ]
   ) assert.deepEqual(problemsOf(url), [], url);
 });
+
+Deno.test("a URL of SQLite is refused if a part of it would be taken for the file's name", () => {
+  const problem = (url: string) =>
+    Array.from(settingProblems({ url, durability: "auto", groups: 1 }), (one) => one.message)
+      .join();
+  assert.match(problem("sqlite:jobs.db?mode=ro"), /no parameters.*rename/);
+  assert.match(problem("sqlite:file:jobs.db?mode=rwc"), /remove file:/);
+  assert.match(problem("sqlite::memory:?cache=shared"), /no parameters/);
+  assert.match(problem("sqlite://data/jobs.db"), /sqlite:\/data\/jobs.db .* sqlite:data\/jobs.db /);
+  for (const path of [":memory:", "why?.db", "a=b/c.db", "/data/jobs.db", "///data/jobs.db"]) {
+    assert.equal(problem(`sqlite:${path}`), "");
+  }
+});
+
+Deno.test("Redis's password can't be both a parameter and in a file", () => {
+  const settings = { durability: "auto", groups: 1, passwordFile: "key" } as const;
+  const count = (url: string) => [...settingProblems({ ...settings, url })].length;
+  assert.equal(count("redis://h?password=a"), 1);
+  assert.equal(count("redis-sentinel://h:1/jobs?sentinelPassword=a"), 0);
+});

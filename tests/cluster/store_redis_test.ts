@@ -4,7 +4,7 @@ import { Redis } from "../../runtime/deps.ts";
 import { Fault } from "../../runtime/fault.ts";
 import { FIND_ANY_MAX } from "../../runtime/limits.ts";
 import { storeContract } from "../../runtime/store/contract.ts";
-import { openStore } from "../../runtime/store/open_driver.ts";
+import { examineStore, openStore } from "../../runtime/store/open_driver.ts";
 import type { Store } from "../../runtime/store/port.ts";
 import { RedisStore } from "../../runtime/store/redis/driver.ts";
 import { comparisonWithTwin } from "../../runtime/store/testing/comparison.ts";
@@ -177,8 +177,13 @@ Deno.test(
       await redis.send("CONFIG SET maxmemory-policy volatile-lru");
       await (await open()).close();
       assert.deepEqual(warnings, []);
-      await (await open(`${redis.url}?socketTimeout=9000&commandTimeout=9000`)).close();
-      assert.match(warnings.pop() ?? "", /sets commandTimeout and socketTimeout.* 2000 ms/);
+      await assert.rejects(open(`${redis.url}/staging`), isFault("mismatch", /write \/0/));
+      await (await open(`${redis.url}?db=1&keyPrefix=a:`, SHARDS + 1)).close();
+      await (await open(`${redis.url}/1`)).close();
+      await assert.rejects(
+        open(`${redis.url}/1?keyPrefix=a:`),
+        isFault("mismatch", /with 9 shards/),
+      );
       await redis.send("CONFIG SET requirepass sesame");
       const wrong = redis.url.replace("//", "//:opensaysme@");
       await assert.rejects(open(wrong), (error) => {
@@ -262,3 +267,16 @@ function searchesOf(store: Store): Readonly<Record<string, () => Promise<unknown
     "sweep()": () => store.sweep({ nowMs: 1e12, limit: 500 }),
   };
 }
+
+Deno.test(
+  "redis: doctor names the product and version of the server",
+  { ignore },
+  () =>
+    onOwnRedis(async (_store, { url }) => {
+      const { stdout } = await new Deno.Command("redis-server", { args: ["--version"] }).output();
+      const [, product, version] = /^(\w+) server v=(\S+)/.exec(new TextDecoder().decode(stdout))!;
+      const store = { url, durability: "auto", groups: 1 } as const;
+      const all = await Array.fromAsync(examineStore({ store, shards: SHARDS, wallMs: Date.now }));
+      assert.equal(all.at(-1)?.message, `${product} ${version} with no replica`);
+    }),
+);

@@ -89,7 +89,7 @@ Deno.test("MongoDB's set-up", { ignore }, async (test) => {
       as("reader", PASSWORD),
     );
     await assertRefused(
-      /not a valid MongoDB connection string/,
+      /driver doesn't know: pool/,
       `${as("orrery", PASSWORD)}?pool=1`,
     );
     await assertRefused(/not a valid MongoDB connection string/, as(`orrery:${PASSWORD}`));

@@ -236,6 +236,33 @@ Deno.test("setting up a store in PostgreSQL", { ignore: !HAS_POSTGRES }, async (
     }
   });
 
+  await test.step("sslrootcert=system allows no plain text", async () => {
+    for (const mode of ["disable", "allow", "prefer"]) {
+      const url = `${as("plain")}?sslmode=${mode}&sslrootcert=system`;
+      await assertRefused(url, /sslrootcert=system needs TLS/);
+    }
+  });
+
+  await test.step("~/.postgresql/root.crt is the authority if none is named", async () => {
+    using stack = new DisposableStack();
+    const home = Deno.env.get("HOME");
+    stack.defer(() => home === undefined ? Deno.env.delete("HOME") : Deno.env.set("HOME", home));
+    Deno.env.set("HOME", stranger.dir);
+    const file = `${stranger.dir}/.postgresql/root.crt`;
+    await Deno.mkdir(`${stranger.dir}/.postgresql`);
+    await Deno.copyFile(stranger.caFile, file);
+    const named = as("secure").replace("127.0.0.1", "localhost");
+    await assertRefused(`${named}?sslmode=require`, /to its CA certificate/);
+    for (const query of ["", "sslmode=no-verify", `sslmode=require&sslrootcert=${caFile}`]) {
+      await opens(`${named}?${query}`);
+    }
+    await Deno.copyFile(caFile, file);
+    for (const mode of ["require", "verify-ca", "verify-full"]) {
+      await opens(`${named}?sslmode=${mode}`);
+    }
+    await assertRefused(`${named}?sslrootcert=system`, /to its CA certificate/);
+  });
+
   await test.step("store.tls names the authority, the server and a client certificate", async () => {
     const { certFile, keyFile } = await authority.issue("holder");
     const tls = { caFile, certFile, keyFile, serverName: "db.test" };

@@ -15,8 +15,11 @@ import { CALL_MS, CONNECT_MS } from "./limits.ts";
 const DEFAULT_DATABASE = "orrery";
 /** Anywhere but in the value of a parameter. */
 const SECOND_AT_SIGN = /^[^@?]*@[^?]*(\?[^=]*)?@/;
-/** Older drivers needed the first two, and we replace the third. The driver would refuse them, or some of their values. */
-const IGNORED_OPTION = /^(useNewUrlParser|useUnifiedTopology|readPreference)=/i;
+/** Older drivers needed the first two, and we replace the read preference. The driver would refuse them, or some of their values. */
+const IGNORED_OPTION =
+  /^(useNewUrlParser|useUnifiedTopology|readPreference|readPreferenceTags|maxStalenessSeconds)=/i;
+/** The driver skips them without TLS. */
+const TLS_FILES = ["tlsCAFile", "tlsCertificateKeyFile"] as const;
 /** These need packages that we lack. */
 const UNSUPPORTED_MECHANISM = /^authMechanism=(MONGODB-AWS|GSSAPI)$/i;
 
@@ -57,6 +60,12 @@ export function clientFor(url: string, { password, tls }: Secrets, callMs = CALL
   try {
     // The driver would take the rest of the password for the host, look it up, and name it in its errors.
     if (SECOND_AT_SIGN.test(url)) throw new Error("write @ in the user name or password as %40");
+    if (/^[^/]+\/\/[^/?]*\/[^?@]*=[^?@]*(\?|$)/.test(url)) {
+      throw refuse(
+        "store.url has an option in its database's name: begin the options with ?, or write = as " +
+          "%3D to keep the jobs that nodes have stored with this URL",
+      );
+    }
     const mechanism = unsupportedMechanismOf(url);
     if (mechanism !== undefined) {
       throw refuse(
@@ -78,11 +87,17 @@ export function clientFor(url: string, { password, tls }: Secrets, callMs = CALL
     };
     const client = new MongoClient(withPassword(withoutIgnoredOptions(url), password), options);
     client.db(databaseOf(url));
+    checkObeyed(client.options, url);
     adjust(client.options);
     return client;
   } catch (error) {
     if (error instanceof Fault) throw error;
-    const reason = redactText((error as Error).message.replaceAll(url, "store.url"));
+    const { message } = error as Error;
+    const unknown = unknownOptions(message, url);
+    if (unknown) {
+      throw refuse(`remove from store.url what MongoDB's driver doesn't know: ${unknown}`);
+    }
+    const reason = redactText(message.replaceAll(url, "store.url"));
     throw refuse(`store.url is not a valid MongoDB connection string: ${reason}`);
   }
 }
@@ -91,9 +106,47 @@ function refuse(message: string): Fault {
   return new Fault("store.open", "mismatch", { message });
 }
 
+function optionsOf(url: string): [name: string, value: string][] {
+  return [...new URLSearchParams(/\?(.*)$/.exec(url)?.[1])];
+}
+
+/** The names of the options that the driver's `message` has by their positions. */
+function unknownOptions(message: string, url: string): string | undefined {
+  const options = optionsOf(withoutIgnoredOptions(url));
+  return /unsupported options, at position: (.*)/.exec(message)?.[1]?.split(", ").map(
+    (position) => {
+      const [name = "", value] = options[Number(position) - 1] ?? [];
+      // Other text may be a part of a password.
+      return value && /^[a-z_]{1,40}$/i.test(name)
+        ? name
+        : "an option without a plain name or a value";
+    },
+  ).join(", ");
+}
+
+/** Throws a `mismatch` Fault for an option that the driver takes, but that would have no effect. */
+function checkObeyed(options: MongoClient["options"], url: string): void {
+  const file = TLS_FILES.find((name) => options[name] !== undefined);
+  if (file !== undefined && !options.tls) {
+    throw refuse(`store.url has ${file}, but TLS is off: add tls=true, or remove ${file}`);
+  }
+  // Deno reads such a list, and then accepts the certificates on it.
+  if (options.tlsCRLFile !== undefined || options.crl !== undefined) {
+    throw refuse(
+      "store.url names revoked certificates, which Orrery can't check: remove tlsCRLFile or crl",
+    );
+  }
+  const database = databaseOf(url);
+  if (optionsOf(url).some(([name, value]) => /^dbName$/i.test(name) && value !== database)) {
+    throw refuse(
+      `store.url has dbName, but its path names the store's database: remove dbName, and write ` +
+        `/${database} to keep the jobs that nodes have stored with this URL`,
+    );
+  }
+}
+
 function unsupportedMechanismOf(url: string): string | undefined {
-  const options = [...new URLSearchParams(/\?(.*)$/.exec(url)?.[1])];
-  return options.find((option) => UNSUPPORTED_MECHANISM.test(option.join("=")))?.[1];
+  return optionsOf(url).find((option) => UNSUPPORTED_MECHANISM.test(option.join("=")))?.[1];
 }
 
 function withoutIgnoredOptions(url: string): string {

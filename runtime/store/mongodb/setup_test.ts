@@ -85,3 +85,32 @@ Deno.test("clientFor() accepts a URL with the options that older drivers needed"
     assert.equal(readPreference.mode, "primary");
   }
 });
+
+Deno.test("clientFor() reads from the primary, whatever belongs to the URL's read preference", () => {
+  for (const more of ["maxStalenessSeconds=120", "readPreferenceTags=dc:a&readPreferenceTags="]) {
+    const url = `mongodb://127.0.0.1/?readPreference=secondaryPreferred&${more}`;
+    assert.equal(clientFor(url, {}).options.readPreference.mode, "primary");
+  }
+});
+
+Deno.test("clientFor() names what it can't obey, and never the password", () => {
+  const problems = {
+    "/?useNewUrlParser=true&retryWrites=true&keepAlive=true": /doesn't know: keepAlive$/,
+    "/?poolSize=1&&w=1&sslValidate=true": /doesn't know: poolSize, sslValidate$/,
+    "/?tlsCAFile=ca.pem": /tlsCAFile, but TLS is off: add tls=true/,
+    "/?tls=false&tlsCertificateKeyFile=me.pem": /tlsCertificateKeyFile, but TLS is off/,
+    "/?tls=true&tlsCRLFile=revoked.pem": /can't check: remove tlsCRLFile/,
+    "/?dbName=staging": /dbName.*\/orrery/,
+    "/jobs&tls=true": /with \?.*%3D/,
+  };
+  for (const [rest, problem] of Object.entries(problems)) {
+    assert.throws(() => clientFor(`mongodb://me:sesame@127.0.0.1${rest}`, {}), (error: Error) => {
+      assert.match(error.message, problem);
+      return !error.message.includes("sesame");
+    }, rest);
+  }
+  for (const url of ["mongodb://h/?ssl=true&tlsCAFile=a", "mongodb+srv://a.b.test/?tlsCAFile=a"]) {
+    assert.equal(clientFor(url, {}).options.tls, true);
+  }
+  clientFor("mongodb://h/jobs%26tls%3Dtrue", {});
+});

@@ -7,7 +7,6 @@ import type { ExamineRequest } from "../open_request.ts";
 import { parseRedisUrl } from "./link/address.ts";
 import { RedisCalls } from "./link/calls.ts";
 import { clientFor, connectAll, type RedisClient } from "./link/connection.ts";
-import { liftedLimitsWarning } from "./link/time_limits.ts";
 import { credentialOptions } from "./link/credentials.ts";
 import { faultOf } from "./link/faults.ts";
 import { located, risksOf } from "./link/loss_watch.ts";
@@ -32,8 +31,6 @@ const MEMORY_SHARE_MAX = 0.8;
 /** Throws what keeps it from connecting. */
 export async function* examine({ store, shards, wallMs }: ExamineRequest): Findings {
   const address = parseRedisUrl(store.url);
-  const lifted = liftedLimitsWarning(address);
-  if (lifted !== undefined) yield note("store", lifted);
   const client = clientFor(address, credentialOptions(store, () => {}));
   const calls = new RedisCalls(client, null);
   try {
@@ -64,7 +61,10 @@ function replicasIn(info: string): number | undefined {
 }
 
 function described(info: string, waits: boolean): string {
-  const server = `Redis ${/^redis_version:(\S+)/m.exec(info)?.[1] ?? ""}`.trim();
+  // Valkey also reports the version of Redis that it began with.
+  const valkey = /^valkey_version:(\S+)/m.exec(info)?.[1];
+  const redis = /^redis_version:(\S+)/m.exec(info)?.[1] ?? "";
+  const server = valkey ? `Valkey ${valkey}` : `Redis ${redis}`.trim();
   const replicas = replicasIn(info);
   if (replicas === undefined) return `${server}, which doesn't tell whether it has replicas`;
   if (replicas === 0) return `${server} with no replica`;

@@ -71,7 +71,6 @@ import { RedisCalls } from "./link/calls.ts";
 import type { NumberedWrite } from "./codec.ts";
 import { ConfirmedReads } from "./link/confirmed_reads.ts";
 import { askAside, clientFor, connectAll, type RedisClient } from "./link/connection.ts";
-import { liftedLimitsWarning } from "./link/time_limits.ts";
 import type { CredentialFiles, Durability } from "../kind.ts";
 import { credentialOptions } from "./link/credentials.ts";
 import { byWake, type Due } from "./due_parts.ts";
@@ -170,8 +169,6 @@ export class RedisStore implements Store {
       const message = `store.groups is 1 to ${REDIS_GROUPS_MAX}, not ${groups}`;
       throw new Fault("store.open", "mismatch", { message });
     }
-    const lifted = liftedLimitsWarning(address);
-    if (lifted !== undefined) warn(lifted);
     const fromFiles = credentialOptions(options.credentials ?? {}, warn);
     const redis = clientFor(address, fromFiles);
     const replicated = waitsForReplicas(address, durability)

@@ -20,7 +20,10 @@ export const REDIS: StoreKind = {
     "groups",
     "acceptDataLoss",
   ],
-  *settingProblems({ url, tls, sentinelPasswordFile }) {
+  *settingProblems({ url, tls, passwordFile, sentinelPasswordFile }) {
+    if (passwordFile && /[?&]password=/.test(url)) {
+      yield { setting: "passwordFile", message: "store.url has a password, too: remove one" };
+    }
     if (tls && !url.startsWith("rediss")) {
       yield { setting: "tls", message: "needs a store.url that begins with rediss" };
     }

@@ -34,6 +34,8 @@ export interface Address {
   readonly sslMode: typeof SSL_MODES[number] | undefined;
   /** A file, or `system` for the public authorities. */
   readonly sslRootCert: string | undefined;
+  /** Where libpq looks for the authorities if none are named. The file may not exist. */
+  readonly homeRootCert: string | undefined;
   readonly sslCert: string | undefined;
   readonly sslKey: string | undefined;
   readonly channelBinding: boolean;
@@ -85,6 +87,7 @@ const UNMET_VARIABLES: Readonly<Record<string, RegExp>> = {
   PGREQUIREAUTH: /./,
   PGREQUIREPEER: /./,
   PGGSSENCMODE: /^require$/,
+  PGSSLCERTMODE: /^require$/,
   PGSSLMINPROTOCOLVERSION: /^TLSv1\.3$/i,
 };
 
@@ -116,6 +119,11 @@ export function parseAddress(url: string, variable: (name: string) => string | u
   if (asked && sslMode === undefined) {
     throw invalid(`has no sslmode, and PGSSLMODE is not one of ${SSL_MODES.join(", ")}`);
   }
+  const ssl = given.get("ssl");
+  if (ssl === "true" ? allowsPlainText(sslMode) : ssl === "false" && sslMode !== "disable") {
+    throw invalid(`has ssl=${ssl} and sslmode=${asked}, which contradict each other: remove one`);
+  }
+  const home = variable("HOME");
   const binding = setting("channel_binding") ?? "prefer";
   if (!BINDINGS.includes(binding)) {
     throw invalid(
@@ -146,6 +154,7 @@ export function parseAddress(url: string, variable: (name: string) => string | u
     schema,
     sslMode,
     sslRootCert: setting("sslrootcert"),
+    homeRootCert: home && asked !== "no-verify" ? `${home}/.postgresql/root.crt` : undefined,
     sslCert: setting("sslcert"),
     sslKey: setting("sslkey"),
     channelBinding: binding === "require",
@@ -161,6 +170,11 @@ export function parseAddress(url: string, variable: (name: string) => string | u
         `${name} has no effect on the store's connections: ${advice}, or unset it for the node`
       ),
   };
+}
+
+/** Tells whether a connection in this mode may do without TLS. */
+export function allowsPlainText(mode: Address["sslMode"]): boolean {
+  return mode === "disable" || mode === "allow" || mode === "prefer";
 }
 
 /** How messages name a host. */

@@ -55,7 +55,12 @@ Deno.test("parseAddress() ignores no variable that asks for a protection", () =>
   assert.throws(() => binds("", "required"), /PGCHANNELBINDING is not one of/);
   assert.throws(() => parse("postgres://h/db", { PGSSLCRL: "a" }), /PGSSLCRL asks for.*unset it/);
   assert.throws(() => parse("postgres://h/db", { PGGSSENCMODE: "require" }), /PGGSSENCMODE asks/);
-  parse("postgres://h/db", { PGGSSENCMODE: "disable", PGSSLMINPROTOCOLVERSION: "TLSv1.2" });
+  assert.throws(() => parse("postgres://h/db", { PGSSLCERTMODE: "require" }), /PGSSLCERTMODE asks/);
+  parse("postgres://h/db", {
+    PGSSLCERTMODE: "allow",
+    PGGSSENCMODE: "disable",
+    PGSSLMINPROTOCOLVERSION: "TLSv1.2",
+  });
 });
 
 Deno.test("parseAddress() says what is wrong with a URL, and never quotes its password", () => {
@@ -65,6 +70,8 @@ Deno.test("parseAddress() says what is wrong with a URL, and never quotes its pa
     "postgres://u:secret%@h/db": /%25/,
     "postgres://u:secret@h:70000/db": /port from 1 to 65535/,
     "postgres://u:secret@h/db?sslmode=yes": /no-verify for sslmode/,
+    "postgres://u:secret@h/db?ssl=true&sslmode=prefer": /ssl=true and sslmode=prefer/,
+    "postgres://u:secret@h/db?sslmode=require&ssl=false": /ssl=false and sslmode=require/,
     "postgres://u:secret@h/db?sslcrl=a": /the parameter sslcrl, which Orrery doesn't take/,
     "postgres://u:secret@h/db?keepalives_idle=x": /keepalives_idle of 0 to/,
     "postgres://u:secret@h/db?schema=a'b": /needs a schema of/,

@@ -3,6 +3,7 @@
  * be replaced while a node runs.
  * @module
  */
+import { existsSync } from "node:fs";
 import { checkServerIdentity, type ConnectionOptions } from "node:tls";
 import { Fault } from "../../../fault.ts";
 import {
@@ -13,7 +14,7 @@ import {
 } from "../../../files/credentials_driver.ts";
 import { serverCheck } from "../../../server_check_driver.ts";
 import type { CredentialFiles } from "../../kind.ts";
-import type { Address } from "./address.ts";
+import { type Address, allowsPlainText } from "./address.ts";
 
 export interface Credentials {
   password(): string | undefined;
@@ -27,24 +28,36 @@ type Warn = (message: string) => void;
 export function credentialsOf(address: Address, files: CredentialFiles, warn: Warn): Credentials {
   const { passwordFile } = files;
   try {
+    // Only once: a file that is missing while it is replaced must not end the checks.
+    const sslRootCert = address.sslRootCert ?? homeAuthorityOf(address, files);
     return {
       password: passwordFile
         ? rereading(() => readCredential(passwordFile), warn)
         : () => address.password,
-      encryptions: rereading(() => encryptionsOf(address, files), warn),
+      encryptions: rereading(() => encryptionsOf({ ...address, sslRootCert }, files), warn),
     };
   } catch (error) {
     throw new Fault("store.open", "mismatch", { message: (error as Error).message });
   }
 }
 
-/** As libpq reads `sslmode`, except that the public authorities are trusted where it would look in the home folder. */
+/** Where plain text is allowed, libpq answers a certificate that this file doesn't vouch for with plain text. */
+function homeAuthorityOf(
+  { homeRootCert, sslMode = "prefer" }: Address,
+  { tls }: CredentialFiles,
+): string | undefined {
+  if (tls || allowsPlainText(sslMode) || homeRootCert === undefined) return undefined;
+  return existsSync(homeRootCert) ? homeRootCert : undefined;
+}
+
+/** As libpq reads `sslmode`, except that `verify-*` trusts the public authorities if it has no others. */
 function encryptionsOf(address: Address, { tls }: CredentialFiles): (ConnectionOptions | false)[] {
   const authority = tls?.caFile ?? address.sslRootCert;
   const mode = address.sslMode ?? (tls || authority === "system" ? "verify-full" : "prefer");
-  if (tls && ["disable", "allow", "prefer"].includes(mode)) {
+  if ((tls || authority === "system") && allowsPlainText(mode)) {
+    const demand = tls ? "store.tls" : "sslrootcert=system";
     throw new Error(
-      `store.tls needs TLS, but PGSSLMODE or store.url says ${mode}: add sslmode=verify-full to store.url`,
+      `${demand} needs TLS, but PGSSLMODE or store.url says ${mode}: add sslmode=verify-full to store.url`,
     );
   }
   if (mode === "disable") return [false];

@@ -13,6 +13,7 @@
  * @module
  */
 import { Fault } from "../../../fault.ts";
+import { checkedSingleUrl, unknownParameter } from "./single_url.ts";
 
 /** The address of one server. */
 export interface HostPort {
@@ -26,7 +27,7 @@ export interface Credentials {
   readonly password?: string;
 }
 
-/** A parsed address; a single server's URL is left to the client. */
+/** A parsed address; a single server's URL is checked, and left to the client. */
 export type RedisAddress =
   | { readonly kind: "single"; readonly url: string }
   | {
@@ -53,10 +54,16 @@ const HOST = /^(\[[0-9a-fA-F:]+\]|[^:[\]]+):(\d{1,5})$/;
 
 /** The address in `url`; throws a `mismatch` Fault (`store.open`) that names the expected form. */
 export function parseRedisUrl(url: string): RedisAddress {
-  if (SINGLE.test(url) && URL.canParse(url)) return { kind: "single", url };
+  if (SINGLE.test(url) && URL.canParse(url)) return { kind: "single", url: checkedSingleUrl(url) };
   const [, secure, kind, username, password, hosts = "", name, db = "0", query] =
     SEVERAL.exec(url) ?? [];
   const [tls, credentials] = [secure === "s", credentialsOf(username, password)];
+  // After an @, the query may be the rest of a password.
+  if (query && !query.includes("@")) {
+    const known = kind === "sentinel" ? ["sentinelUsername", "sentinelPassword"] : [];
+    const unknown = new URLSearchParams(query).keys().find((one) => !known.includes(one));
+    if (unknown !== undefined) throw unknownParameter(unknown, known);
+  }
   if (kind === "sentinel" && name !== undefined) {
     const sentinelCredentials = sentinelCredentialsOf(query);
     const sentinels = hostsOf(hosts);

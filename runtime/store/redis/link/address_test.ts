@@ -74,3 +74,38 @@ for (
     });
   });
 }
+
+Deno.test("parseRedisUrl() refuses what one server's client would ignore, and says how to keep the jobs", () => {
+  const problems = {
+    "redis://:sesame@h/staging": /database that is no number.*write \/0 /,
+    "redis://:sesame@h/2/staging": /write \/2 /,
+    "redis://:sesame@h/staging?db=3": /write \/0 /,
+    "redis://:sesame@h?db=staging": /write \/0 /,
+    "redis://:sesame@h/1&ssl=true": /write \/1 /,
+    "redis://:sesame@h/0?db=3": /sets db twice: remove the parameter/,
+    "redis://:sesame@h:1?port=2": /sets port twice/,
+    "redis://me@h?password=sesame": /before its @.*remove the parameter/,
+    "redis://:sesame@h?db=1&db=2": /db more than once: keep the last/,
+    "redis://:sesame@h?ssl=true": /ssl.*begin it with rediss:/,
+    "rediss://:sesame@h?tls=": /tls/,
+    "rediss://:sesame@h?ssl=false": /ssl/,
+    "redis://:sesame@h?sslmode=require": /parameter sslmode, which Orrery doesn't take/,
+    "redis://:sesame@h?socketTimeout=9000": /parameter socketTimeout/,
+    "redis://:sesame@h?family=ipv6": /0, 4, 6 for family/,
+    "redis://:sesame%@h": /%25/,
+    "redis://me:123/sesame@h": /%2F/,
+    "redis://me:123?sesame=1@h": /%3F/,
+    "redis://me:123#sesame@h": /%23/,
+    "redis://:sesame@a,b": /redis-cluster:/,
+    "redis-sentinel://:sesame@a:1/jobs?ssl=true": /parameter ssl, .*rediss/,
+    "redis-cluster://:sesame@a:1?tls=true": /parameter tls, .*rediss/,
+  };
+  for (const [url, problem] of Object.entries(problems)) {
+    assert.throws(() => parseRedisUrl(url), (error) => {
+      assert.ok(error instanceof Fault && error.code === "mismatch");
+      assert.match(error.message, problem);
+      assert.doesNotMatch(error.message, /sesame/);
+      return true;
+    }, url);
+  }
+});

@@ -16,6 +16,7 @@ import { Cluster, Redis } from "../../../deps.ts";
 import { unreachable } from "../../../fault.ts";
 import {
   REDIS_CALL_MS,
+  REDIS_LOADING_LOOK_MS,
   REDIS_OPEN_MS,
   REDIS_RECONNECT_MAX_MS,
   REDIS_SENTINEL_MS,
@@ -46,6 +47,8 @@ const CONNECTION = {
   autoResendUnfulfilledCommands: false, // (redis.RS3)
   connectTimeout: REDIS_CALL_MS,
   ...TIME_LIMITS, // (redis.RS6)
+  // Otherwise it waits for as long as a Redis that loads its data expects to need.
+  maxLoadingRetryTime: REDIS_LOADING_LOOK_MS,
   // Otherwise a server could make the client lengthen these limits and switch its connection.
   maintNotifications: "disabled",
 } as const;

@@ -12,21 +12,9 @@ import { Redis } from "../../../deps.ts";
 import { REDIS_CALL_MS } from "../../../limits.ts";
 import { systemClock } from "../../../system/system_clock.ts";
 import { TimeoutQueue } from "../../../timeout_queue.ts";
-import type { RedisAddress } from "./address.ts";
 
 /** The option of a client that has these limits. A cluster passes it on to the client of each primary. */
 export const TIME_LIMITS = { hasOrreryTimeLimits: true } as const;
-
-/** The client takes options from a URL's query. There, its own limits lift these. */
-export function liftedLimitsWarning(address: RedisAddress): string | undefined {
-  if (address.kind !== "single") return undefined;
-  const { searchParams } = new URL(address.url);
-  const names = ["commandTimeout", "socketTimeout"].filter((name) => searchParams.has(name));
-  if (names.length === 0) return undefined;
-  return `the store's address sets ${names.join(" and ")}, which lifts the node's limit of ` +
-    `${REDIS_CALL_MS} ms. It then notices late that Redis has stopped answering, and a write can ` +
-    "outlast a handover. Remove that from the address";
-}
 
 const timeouts = new TimeoutQueue({
   ...systemClock,
@@ -44,14 +32,10 @@ const { sendCommand } = Redis.prototype;
 Redis.prototype.sendCommand = function (command, stream) {
   const answer = sendCommand.call(this, command, stream);
   if (!("hasOrreryTimeLimits" in this.options)) return answer;
-  if (this.options.commandTimeout === undefined) {
-    const timeout = timeouts.set(() => command.reject(new Error("Command timed out")));
-    const cancel = () => timeout.cancel();
-    command.promise.then(cancel, cancel);
-  }
-  if (this.options.socketTimeout === undefined && this.commandQueue.length > 0) {
-    (silenceWatches.get(this.stream) ?? watchSilence(this))();
-  }
+  const timeout = timeouts.set(() => command.reject(new Error("Command timed out")));
+  const cancel = () => timeout.cancel();
+  command.promise.then(cancel, cancel);
+  if (this.commandQueue.length > 0) (silenceWatches.get(this.stream) ?? watchSilence(this))();
   return answer;
 };
 

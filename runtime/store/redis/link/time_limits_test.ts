@@ -5,14 +5,13 @@ import { Redis } from "../../../deps.ts";
 import { TIME_LIMITS } from "./time_limits.ts";
 
 /** A client of a server that calls `answer` for each piece of data. */
-async function connected(answer: (socket: Socket) => void, options = {}) {
+async function connected(answer: (socket: Socket) => void) {
   const server = createServer((socket) => {
     socket.on("data", () => answer(socket)).on("error", () => {});
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
   const client = new Redis((server.address() as AddressInfo).port, "127.0.0.1", {
     ...TIME_LIMITS,
-    ...options,
     protocol: 2,
     enableReadyCheck: false,
     disableClientInfo: true,
@@ -56,18 +55,4 @@ Deno.test("a new connection stays open while it is idle, although the one before
   silent.client.on("error", () => {});
   await assert.rejects(silent.client.ping(), /Command timed out/);
   assert.equal(scene.client.stream.destroyed, false);
-});
-
-Deno.test("the client's own options take the place of both limits", async () => {
-  let socket: Socket | undefined;
-  using patient = await connected((own) => socket = own, {
-    commandTimeout: 600_000,
-    socketTimeout: 600_000,
-  });
-  const answer = patient.client.ping();
-  using silent = await connected(() => {});
-  silent.client.on("error", () => {});
-  await assert.rejects(silent.client.ping(), /Command timed out/);
-  socket!.write("+PONG\r\n");
-  assert.equal(await answer, "PONG");
 });
