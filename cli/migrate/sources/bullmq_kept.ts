@@ -52,7 +52,7 @@ function fieldsOf(
   },
 ): JobFields {
   attemptsOf((opts.attempts ?? 1) - attemptsMade, notes);
-  if (opts.priority! > 9) notes.push("has a priority above 9, and runs like one of 9");
+  if (opts.priority! > 9) notes.push("has a priority above 9, and gets the lowest");
   const fields = templateOf(queue, { name: hash["name"] ?? "", opts, attemptsMade });
   const tags = ["import:bullmq", ...fields.tags ?? []];
   return { ...fields, tags, payload: parseAsWritten(hash["data"] ?? "{}") };

@@ -12,9 +12,10 @@ import type {
   DependencyOpts,
 } from "./flow_options.ts";
 import { optionsIn } from "./job_fields.ts";
-import { Link, unless } from "./link.ts";
+import { Link } from "./link.ts";
 import { shownIdOf } from "./names.ts";
 import type { JobsOptions, ParentKeys, ParentOptions } from "./options.ts";
+import { unless } from "./unless.ts";
 
 /** The metadata with a job's prefix, queue and id as BullMQ writes them. Its flow keeps that after the job is gone. */
 export const KEY = "bullmq.key";
@@ -65,9 +66,9 @@ export function placeOf({ key, opts }: Child): ParentOptions {
   return { id, queue: key.slice(0, -id.length - 1) };
 }
 
-export function linkOf({ address }: Link, qualifiedName: string): Link {
+export function linkOf({ address, database }: Link, qualifiedName: string): Link {
   const { prefix, queueName } = partsOf(qualifiedName);
-  return new Link(queueName, { connection: { ...address }, prefix });
+  return new Link(queueName, { connection: { ...address, db: database.number }, prefix });
 }
 
 export async function childrenOf({ client }: Link, job: StoredJob | undefined): Promise<Child[]> {

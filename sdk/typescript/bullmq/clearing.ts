@@ -7,9 +7,10 @@ import { removeEmptiedParents } from "./children.ts";
 import { warnOnce } from "./differences.ts";
 import { withHold } from "./hold.ts";
 import { backoffOf, deduplicationOf, isCustom, originOf, priorityIn } from "./job_fields.ts";
-import { isKept, type Link, unless } from "./link.ts";
+import { isKept, type Link } from "./link.ts";
 import type { JobType } from "./options.ts";
 import { choose, type Chosen, goneOf, removeAll, removeFinished, removeQueued } from "./removal.ts";
+import { unless } from "./unless.ts";
 
 const QUEUED = { queued: "true" } as const;
 const DELETIONS_AT_ONCE = 50;

@@ -11,10 +11,6 @@ export const APPROXIMATED = {
     "queue names with dots; names or a `prefix` with characters like braces or spaces",
     "`{mail}` and `mail` are the same queue, and so are `a b` and `a-b`. The queue `a.b` is the same as `b` with the prefix `a`. A process that uses both names throws, but two processes share the queue without an error",
   ],
-  "database": [
-    "`client`, a Redis database other than 0",
-    "Your Redis holds no jobs, so its databases don't separate queues. Use a `prefix` to separate them",
-  ],
   "event-order": [
     "a worker's events `completed` and `failed`",
     "The next job may start before the listeners are called, so do in the processor whatever the next job relies on. If a listener sets `concurrency`, the new value may apply one job sooner than in BullMQ",
@@ -38,10 +34,6 @@ export const APPROXIMATED = {
   "keep-by-worker": [
     "`removeOnComplete` and `removeOnFail` with a `count`, or on a `Worker`",
     "Workers delete the surplus jobs some seconds later, and may leave a fifth more than the `count`: up to 120 jobs for a `count` of 100. If a job's option has a `count` and no `age`, the node also deletes the job when its default retention ends",
-  ],
-  "priority": [
-    "a `priority` from 10 to 2,097,152",
-    "The job runs as if its priority were 9. Use 1 to 9 to keep the order",
   ],
   "attempts": [
     "over 100 `attempts`, a custom backoff over 7 days",
@@ -134,6 +126,18 @@ export const REFUSED = {
   "redis": [
     "`client` commands without a Redis in `connection`, `getQueueEvents`",
     "Use the queue's methods, or a client for your own Redis",
+  ],
+  "keys": [
+    "`client` commands on BullMQ's own keys, except `EXISTS` of a job; a `SCAN` or `KEYS` that would find such keys",
+    "Use the queue's methods, such as `getJob`, `getJobs`, `getJobCounts`, `getJobSchedulers` and `obliterate`. To search your own keys, give a pattern that matches only them",
+  ],
+  "database": [
+    "a Redis database other than 0, if the queue with the plain name is in use and `ORRERY_BULLMQ_MAIN_DB` isn't set",
+    "In all processes, set `ORRERY_BULLMQ_MAIN_DB` to the database that has used this queue so far, or from which you have imported it",
+  ],
+  "priority": [
+    "a `priority` for which none of the queue's nine levels is free between its neighbours",
+    "In all processes that add jobs, list up to nine priorities, as in `ORRERY_BULLMQ_PRIORITIES=10,20,30`. Any other priority then runs like the next larger one in the list, or like the last",
   ],
   "flows": [
     "a flow with over 2,000 jobs or with `deduplication`; over 1,000 calls that add children to one job",

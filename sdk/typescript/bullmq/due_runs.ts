@@ -7,8 +7,9 @@
  * @module
  */
 import type { Schedule } from "../client.ts";
-import { type Link, unless } from "./link.ts";
+import type { Link } from "./link.ts";
 import { fireIdOf } from "./names.ts";
+import { unless } from "./unless.ts";
 
 /** Call it with the deleted schedule, which makes no more runs. */
 export async function removeDueRun(link: Link, { id, last }: Schedule): Promise<void> {

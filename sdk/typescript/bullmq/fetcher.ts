@@ -46,6 +46,7 @@ export class Fetcher {
     const { link: { client, queue }, opts } = this.owner;
     const has = async (state: "pending" | "retrying" | "scheduled") =>
       (await client.jobs({ queue, state, limit: 1 })).jobs.length > 0;
+    if (this.owner.link.database.isInDoubt) await this.owner.link.checkDatabase();
     this.#resize();
     await this.worker.start();
     const waitMs = block && this.#isDrained

@@ -11,12 +11,13 @@ import { KEY, keyOf, linkOf, settled } from "./children.ts";
 import { missingParentError } from "./coded_errors.ts";
 import { NotSupportedError, warnOnce } from "./differences.ts";
 import { FOR_EVER_MS, keepOf, type Origin } from "./job_fields.ts";
-import { isUnanswered, type Link, unless } from "./link.ts";
+import { isUnanswered, type Link } from "./link.ts";
 import { storedIdOf } from "./names.ts";
 import type { ParentKeys, ParentOptions } from "./options.ts";
 import type { QueueBase } from "./queue_base.ts";
 import { openRuns } from "./run.ts";
 import { requestOf } from "./submission.ts";
+import { unless } from "./unless.ts";
 
 const TREE_JOBS_MAX = 2_000;
 /** Small trees of one call share a flow, up to these sizes. */
@@ -37,6 +38,8 @@ type Request = Parameters<Link["client"]["flows"]["submit"]>[0]["jobs"][number];
 
 /** A job of a tree, with the stored id of the job that waits for it. */
 interface Planned {
+  /** Absent for a job that exists. */
+  readonly link?: Link;
   readonly request: Pick<Request, "job" | "existing"> & { readonly jobId: string };
   readonly edge?: {
     readonly to: string;
@@ -56,6 +59,9 @@ export async function submitTrees(trees: readonly Tree[]): Promise<void> {
   const unheld = new Set<string>();
   // Before anything is awaited, because callers may change their data afterwards.
   const own = trees.map((tree) => planOf(tree));
+  for (const [link, planned] of Map.groupBy(own.flat(), ({ link }) => link!)) {
+    await link.prepare(planned.map(({ request }) => request.job));
+  }
   for (const [at, tree] of trees.entries()) {
     const { opts: { parent }, parentKey = "", queue: { link } } = tree.job;
     const [root, ...rest] = own[at]!;
@@ -80,6 +86,7 @@ function planOf({ job, children = [] }: Tree, above?: string): Planned[] {
   const retention = { ...fields.retention, ...(holdsParent(job) && { failed: FOR_EVER_MS }) };
   return [
     {
+      link,
       request: { jobId, job: { ...fields, metadata, retention } },
       ...(above && edgeOf(job, above)),
     },

@@ -11,8 +11,9 @@
 import { randomInt, randomUUID } from "node:crypto";
 import { readVariable } from "../../../runtime/environment_driver.ts";
 import { idOf } from "../foreign.ts";
-import { type Link, unless } from "./link.ts";
+import type { Link } from "./link.ts";
 import { storedIdOf } from "./names.ts";
+import { unless } from "./unless.ts";
 
 const VARIABLE = "ORRERY_BULLMQ_IDS";
 /** With so many for each millisecond, ids are safe integers until the year 2255. */

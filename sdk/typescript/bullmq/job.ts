@@ -27,7 +27,7 @@ import {
   priorityIn,
 } from "./job_fields.ts";
 import { clearingLineOf, readLog } from "./job_log.ts";
-import { type Outcome, unless } from "./link.ts";
+import type { Outcome } from "./link.ts";
 import { generatedIdOf, shownIdOf, storedIdOf } from "./names.ts";
 import { nextRun, promote } from "./next_runs.ts";
 import { currentChildren, currentJob, failedChildError, whyNoCompletion } from "./open_children.ts";
@@ -45,6 +45,7 @@ import { asJson, notesIn, type Run } from "./run.ts";
 import { removeJob } from "./retries.ts";
 import { isStall } from "./stalls.ts";
 import { payloadOf, submit, submitAll } from "./submission.ts";
+import { unless } from "./unless.ts";
 
 /** Gives a job the run of its processor, without a public method. */
 export let setRun: (job: Job, run: Run) => void;
@@ -284,6 +285,7 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
     // A new time puts it behind the jobs that have this priority.
     const isInLine = stored.state === "pending" && !stored.waitingFor?.length;
     const changes = { ...priorityFieldsOf(priority, stored.tags), ...(isInLine && { delay: 0 }) };
+    await this.#queue.link.prepare([changes]);
     if (
       !await unless(
         409,

@@ -21,7 +21,7 @@ import type {
 export const PRIORITIZED = "prioritized";
 const PRIORITY_TAG = "priority:";
 export const PRIORITY_FIRST = 9;
-const BULLMQ_PRIORITY_MAX = 2 ** 21;
+export const BULLMQ_PRIORITY_MAX: number = 2 ** 21;
 const ATTEMPTS_MAX = 100;
 const KEY_CHARS_MAX = 255;
 /** The longest duration of the API. BullMQ keeps jobs, and lets delays grow, without a limit. */
@@ -98,7 +98,6 @@ export function checkPriority(priority: number | undefined): void {
   if (priority < 0 || priority > BULLMQ_PRIORITY_MAX) {
     throw new Error(`Priority should be between 0 and ${BULLMQ_PRIORITY_MAX}`);
   }
-  if (priority > PRIORITY_FIRST) warnOnce("priority");
 }
 
 /** The fields that a job and the job of a schedule have in common. */
@@ -156,7 +155,10 @@ export function optionsIn(metadata: Metadata | null | undefined): JobsOptions {
   return JSON.parse(metadata?.[OPTIONS] ?? "{}");
 }
 
-/** In BullMQ jobs without a priority run first, then those of 1. `tags` are the job's others. */
+/**
+ * In BullMQ jobs without a priority run first, then those of 1. `tags` are the job's others. The node's priority is that
+ * of a queue with none above 9, until `Link.prepare` sets it.
+ */
 export function priorityFieldsOf(
   priority: number | undefined,
   tags: readonly string[] = [],

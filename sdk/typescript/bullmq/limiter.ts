@@ -12,8 +12,9 @@ import process from "node:process";
 import { NotSupportedError, warnOnce } from "./differences.ts";
 import { rateOf } from "./job_fields.ts";
 import { limitersInUse, type Rate, type Settings } from "./limited_workers.ts";
-import { type Link, TRIES_MAX, unless } from "./link.ts";
+import { type Link, TRIES_MAX } from "./link.ts";
 import type { RateLimiterOptions } from "./options.ts";
+import { unless } from "./unless.ts";
 
 const NOTES = { global: "bullmq.global", worker: "bullmq.limiter" } as const;
 const SPANS_MS = { second: 1_000, minute: 60_000, hour: 3_600_000, day: 86_400_000 };

@@ -17,6 +17,7 @@ import {
   UnreachableError,
 } from "../client.ts";
 import { CallOrder, reachOfAdding } from "./call_order.ts";
+import { checkUnused, type Database, databaseOf, queueIn } from "./databases.ts";
 import { warnOnce } from "./differences.ts";
 import { assertValues } from "./hidden_values.ts";
 import { uniqueKeyOf } from "./job_fields.ts";
@@ -29,6 +30,8 @@ import {
 } from "./names.ts";
 import type { QueueBaseOptions, RedisOptions } from "./options.ts";
 import { outageMsOf, Patience } from "./patience.ts";
+import { levelsOf, type Prioritized, type PriorityLevels } from "./priority_levels.ts";
+import { unless } from "./unless.ts";
 
 export const PAGE_JOBS = 200;
 /** Of a call whose outcome is unknown. Each has the client's own retries. */
@@ -54,6 +57,8 @@ const emitters = new Map<string, EventEmitter>();
 const claimed = new Map<string, string>();
 /** Until when `rateLimit` holds each queue back. */
 const limits = new Map<string, number>();
+/** The queues that have passed `checkDatabase`. */
+const checked = new Set<string>();
 
 export class Link {
   /** Its name in Orrery. */
@@ -63,10 +68,14 @@ export class Link {
   readonly sharedPatientClient: Client<AnyHandlers>;
   readonly patience: Patience;
   readonly order: CallOrder;
+  readonly database: Database;
+  readonly #plainName: string;
+  readonly #levels: PriorityLevels;
   readonly #address: Address;
   readonly #place: string;
   readonly #outageMs: number;
   #patientClient: Client<AnyHandlers> | undefined;
+  #checking: Promise<void> | undefined;
 
   /** Throws if there is no address, or another queue has the same name in Orrery. */
   constructor(name: string, { connection, prefix = PREFIX_DEFAULT }: QueueBaseOptions) {
@@ -74,7 +83,9 @@ export class Link {
     this.client = clientOf(address);
     this.#outageMs = outageMsOf(connection);
     this.sharedPatientClient = clientOf({ ...address, outage: this.#outageMs });
-    this.queue = queueNameOf(name, prefix);
+    this.database = databaseOf(connection);
+    this.#plainName = queueNameOf(name, prefix);
+    this.queue = queueIn(this.database, this.#plainName);
     // A list needs the store, without which a node takes no calls either.
     const askNode = () =>
       plainClient({ ...address, attempts: 1 }).jobs({ queue: this.queue, limit: 1 });
@@ -91,7 +102,29 @@ export class Link {
     if (!orders.has(this.#place)) orders.set(this.#place, new CallOrder());
     this.order = orders.get(this.#place)!;
     if (isAmbiguous(name, prefix)) warnOnce("queue-name");
-    if (hasDatabase(connection)) warnOnce("database");
+    this.#levels = levelsOf(this.#place);
+  }
+
+  /** Rejects if jobs of this queue may be stored under another name (databases.ts). Undefined if that is ruled out. */
+  checkDatabase(client: Client<AnyHandlers> = this.client): Promise<void> | undefined {
+    if (!this.database.isInDoubt || checked.has(this.#place)) return undefined;
+    return this.checkDatabaseAgain(client);
+  }
+
+  async checkDatabaseAgain(client: Client<AnyHandlers> = this.client): Promise<void> {
+    await checkUnused(client, this.#plainName, this.database);
+    checked.add(this.#place);
+  }
+
+  /** Must precede the storing of these jobs, whose `priority` it sets. Undefined if there is nothing to wait for. */
+  prepare(jobs: readonly Prioritized[]): Promise<void> | undefined {
+    if (this.database.isInDoubt) {
+      // Calls share the check, so that they keep their order.
+      this.#checking ??= this.checkDatabase(this.patientClient)
+        ?.finally(() => this.#checking = undefined);
+    }
+    return this.#checking?.then(() => this.#levels.assign(this, jobs)) ??
+      this.#levels.assign(this, jobs);
   }
 
   get address(): Address {
@@ -129,6 +162,7 @@ export class Link {
     id: string | undefined,
     client: Client<AnyHandlers> = this.client,
   ): Promise<StoredJob | undefined> {
+    await this.checkDatabase(client);
     for (const candidate of id ? candidatesOf(this.queue, String(id)) : []) {
       const job = await this.read(candidate, client);
       if (job?.queue === this.queue) return job;
@@ -166,6 +200,7 @@ export class Link {
     filter: Filter,
     limit: number = PAGE_JOBS,
   ): AsyncGenerator<readonly StoredJob[], void> {
+    await this.checkDatabase();
     let cursor: string | undefined;
     do {
       const page = await this.client.jobs({
@@ -191,12 +226,14 @@ export class Link {
   }
 
   async isPaused(): Promise<boolean> {
+    await this.checkDatabase();
     const { paused, pausedBy } = await this.client.queues.get(this.queue);
     return paused || pausedBy !== undefined;
   }
 
   /** The schedules that stand for its schedulers and repeatable jobs. */
   async schedules(): Promise<Schedule[]> {
+    await this.checkDatabase();
     const all: Schedule[] = [];
     let cursor: string | undefined;
     do {
@@ -267,17 +304,6 @@ export class Link {
   }
 }
 
-/** The answer; undefined if the request is refused with such a status. */
-export function unless<Answer>(
-  status: number | readonly number[],
-  request: Promise<Answer>,
-): Promise<Answer | undefined> {
-  return request.catch((error) => {
-    if (error instanceof RefusedError && [status].flat().includes(error.status)) return undefined;
-    throw error;
-  });
-}
-
 /** The request may or may not have taken effect. */
 export function isUnanswered(error: unknown): boolean {
   if (!(error instanceof RefusedError)) return error instanceof UnreachableError;
@@ -298,12 +324,6 @@ function clientOf(options: Address & { readonly outage?: number }): Client<AnyHa
 /** It rounds large integers silently, as BullMQ does. */
 function plainClient(options: Parameters<typeof createClient>[0]): Client<AnyHandlers> {
   return createClient({ ...options, bigint: false });
-}
-
-/** A connection may be a client of ioredis, which has its `options`. */
-function hasDatabase(connection: RedisOptions | undefined): boolean {
-  const { db, url = "" }: RedisOptions = connection?.["options"] ?? connection ?? {};
-  return Number(db) > 0 || /^rediss?:\/\/[^/]*\/[1-9]/.test(url);
 }
 
 export function addressOf(connection: QueueBaseOptions["connection"]): Address {

@@ -14,10 +14,11 @@ import {
 } from "../client.ts";
 import { mapSome } from "./children.ts";
 import { originOf } from "./job_fields.ts";
-import { type Link, unless } from "./link.ts";
+import type { Link } from "./link.ts";
 import { fireIdOf, runOf, shownIdOf, storedIdOf } from "./names.ts";
 import { nextMsOf, read, schedulerJsonOf, unstartedRun } from "./schedulers.ts";
 import { submit } from "./submission.ts";
+import { unless } from "./unless.ts";
 
 /** A run whose promotion breaks off starts this long after its time. */
 const PROMOTION_MS_MAX = 60_000;

@@ -10,9 +10,10 @@ import { briefly, type Child, childrenOf, KEY, kindOf, only } from "./children.t
 import { withCode } from "./coded_errors.ts";
 import { ErrorCode } from "./constants.ts";
 import { UnrecoverableError } from "./errors.ts";
-import { type Link, unless } from "./link.ts";
+import type { Link } from "./link.ts";
 import { nextRun } from "./next_runs.ts";
 import { shownIdOf } from "./names.ts";
+import { unless } from "./unless.ts";
 
 /** With more open children, a getter takes the flow's word. */
 const CHECKED_MAX = 16;

@@ -232,7 +232,10 @@ export class Queue<
 
   /** Removes the jobs that wait, except those of schedulers. */
   drain(delayed: boolean = false): Promise<void> {
-    return this.link.order.runAlone(() => clearing.drain(this.link, delayed));
+    return this.link.order.runAlone(async () => {
+      await this.link.checkDatabase();
+      await clearing.drain(this.link, delayed);
+    });
   }
 
   /** Removes up to `limit` jobs (0: all) that are older than `grace` ms; resolves with their ids. */
@@ -244,6 +247,7 @@ export class Queue<
     if (type === "active") throw new NotSupportedError("active", "`clean` of active jobs");
     const terms = { graceMs: grace, most: limit > 0 ? Number(limit) : Infinity };
     const run = async () => {
+      await this.link.checkDatabase();
       if (!isPlain(type)) return await clearing.clean(this.link, type, terms);
       const isThere = await this.link.isPaused() === (type === "paused");
       return isThere ? await clearing.clean(this.link, "wait", terms) : [];
@@ -260,6 +264,7 @@ export class Queue<
   obliterate(opts?: ObliterateOpts): Promise<void> {
     const { client, order, queue } = this.link;
     return order.runAlone(async () => {
+      await this.link.checkDatabase();
       const isEmpty = await clearing.obliterate(this.link, !!opts?.force);
       this.emit("paused");
       if (!isEmpty) {
@@ -353,6 +358,7 @@ export class Queue<
   #apply(command: JobCommand, ...filters: JobFilter[]): Promise<void> {
     const { client, order, queue } = this.link;
     return order.runAlone(async () => {
+      await this.link.checkDatabase();
       for (const filter of filters) await client.matching({ ...filter, queue }).apply(command);
     });
   }

@@ -6,6 +6,7 @@ import { EventEmitter } from "node:events";
 import type { Unchecked } from "../client/handler_types.ts";
 import { NotSupportedError, warnOfOptions } from "./differences.ts";
 import { type IntegerIds, integerIdsOf } from "./integer_ids.ts";
+import { KEY_NAMES, noteQueue } from "./keys.ts";
 import { Link } from "./link.ts";
 import { PREFIX_DEFAULT } from "./names.ts";
 import type { QueueBaseOptions, QueueOptions, RedisClient } from "./options.ts";
@@ -92,6 +93,8 @@ export abstract class Connected<Listeners, Options extends QueueBaseOptions = Qu
 export class QueueBase<Listeners = unknown, Options extends QueueBaseOptions = QueueBaseOptions>
   extends Connected<Listeners, Options> {
   readonly qualifiedName: string;
+  /** The names of BullMQ's keys, which `client` refuses. */
+  readonly keys: Record<string, string>;
   /** Not part of BullMQ's interface. */
   readonly link: Link;
   /** Neither is this. Undefined unless the application has asked for such ids. */
@@ -108,11 +111,14 @@ export class QueueBase<Listeners = unknown, Options extends QueueBaseOptions = Q
     this.qualifiedName = `${this.opts.prefix}:${name}`;
     this.link = new Link(name, this.opts);
     this.integerIds = integerIdsOf(this.link);
+    this.keys = Object.fromEntries(KEY_NAMES.map((type) => [type, this.toKey(type)]));
+    noteQueue({ prefix: this.opts.prefix!, name });
   }
 
   /** Resolves when a node has answered. */
   protected async untilNodeAnswers(): Promise<void> {
     await this.link.client.queues.get(this.link.queue);
+    await this.link.checkDatabase();
   }
 
   /** With a job's id, it is the job's key among its parent's children. */

@@ -13,11 +13,12 @@ import { type CustomEvent, eventQueueOf } from "./custom_events.ts";
 import { warnOfOptions, warnOnce } from "./differences.ts";
 import { jobOf, reasonOf } from "./job.ts";
 import { originOf, retriesAtOnce } from "./job_fields.ts";
-import { PAGE_JOBS, unless } from "./link.ts";
+import { PAGE_JOBS } from "./link.ts";
 import { isCut, shownIdOf } from "./names.ts";
 import type { JobProgress, QueueEventsOptions } from "./options.ts";
 import { QueueBase } from "./queue_base.ts";
 import { isStall } from "./stalls.ts";
+import { unless } from "./unless.ts";
 
 const RECONNECT_MS = 1_000;
 /** Reads of jobs that may be under way before the stream has to wait. */

@@ -93,6 +93,7 @@ export class QueueGetters<Found extends Job = Job, Events = unknown>
 
   async getDeduplicationJobId(id: string): Promise<string | null> {
     const { client, queue } = this.link;
+    await this.link.checkDatabase();
     const job = await client.findUnique(uniqueKeyOf(queue, id), { queue });
     return job && shownIdOf(queue, job.id);
   }
@@ -159,6 +160,7 @@ export class QueueGetters<Found extends Job = Job, Events = unknown>
   async #count(asked: readonly JobType[], { isForList = false } = {}) {
     const { client, order, queue } = this.link;
     await order.settled();
+    await this.link.checkDatabase();
     const asks = (...some: JobType[]) => some.some((type) => asked.includes(type));
     const { states } = await client.counts({ queue });
     const asksWaiting = asks("wait", "waiting", "paused", "prioritized");

@@ -3,8 +3,11 @@
  * @module
  */
 import { EventEmitter } from "node:events";
+import { databaseOf } from "./databases.ts";
 import { loadRedis } from "./deps.ts";
-import { NotSupportedError, warnOnce } from "./differences.ts";
+import { NotSupportedError } from "./differences.ts";
+import { KeyGuard } from "./key_guard.ts";
+import { isOfQueue, ownerIdOf, queueKeyOf } from "./keys.ts";
 import type { RedisClient, RedisOptions } from "./options.ts";
 import { withObjectOptions } from "./redis_commands.ts";
 
@@ -27,7 +30,7 @@ const NO_INFO = [
 ].join("\r\n");
 
 /** The usual ones say what is wrong. Others must be absent, because libraries tell clients apart by their methods. */
-const COMMANDS = "del eval exists get hget hgetall hset incr keys publish sadd scan set setex zadd"
+const COMMANDS = "del eval get hget hgetall hset incr keys publish sadd scan set setex type zadd"
   .split(" ");
 
 interface Owner {
@@ -73,7 +76,6 @@ export class OwnRedis {
   }
 
   #get(): Promise<RedisClient> {
-    warnOnce("database");
     return this.#client ??= this.#withoutConnecting() ?? this.#open();
   }
 
@@ -127,13 +129,22 @@ function withoutRedis(
       reason ??
         new NotSupportedError("redis", `\`client.${name}\` without a Redis in \`connection\``),
     );
+  const guard = new KeyGuard(connection);
+  const countOf = (text: unknown) => {
+    const key = queueKeyOf(String(text));
+    const isOfJob = key !== undefined && !isOfQueue(key) && ownerIdOf(key) === undefined;
+    return isOfJob && reason === undefined ? guard.hasJob(key).then(Number) : refuse("exists")();
+  };
   return Object.assign(
     new EventEmitter(),
     Object.fromEntries(COMMANDS.map((name) => [name, refuse(name)])),
     {
       url: connection?.url,
       key: connection?.key,
+      db: databaseOf(connection).number,
       status: "ready",
+      exists: async (...keys: unknown[]) =>
+        (await Promise.all(keys.flat().map(countOf))).reduce((sum, one) => sum + one, 0),
       ping: (callback?: unknown) => {
         const answer = owner.waitUntilReady().then(() => "PONG");
         if (typeof callback === "function") {

@@ -1,9 +1,11 @@
 /**
  * RedisCommands: lets a client of ioredis also take options as objects, such as `set(key, value, { EX: 300 })`, as the
- * clients of recent versions of BullMQ do. The application's own client isn't changed.
+ * clients of recent versions of BullMQ do. Its commands are guarded (key_guard.ts). The application's own client isn't changed.
  * @module
  */
 import type { Unchecked } from "../client/handler_types.ts";
+import { GuardedCommands } from "./guarded_commands.ts";
+import type { Command } from "./key_guard.ts";
 import type { RedisClient } from "./options.ts";
 
 /** Returns the arguments for ioredis, or false if they are in its form already. */
@@ -51,26 +53,37 @@ export function withObjectOptions(redis: RedisClient): RedisClient {
 }
 
 function wrapperOf(redis: RedisClient): RedisClient {
+  const commands = new GuardedCommands(redis);
+  const batch = (made: RedisClient) =>
+    made instanceof Promise ? made : extended(commands.guard(made));
   const own = {
-    ...commandsOf((name, args) => redis[name](...args)),
+    ...commandsOf((name, args) => commands.call(name, args)),
+    sendCommand: (command: Command) => commands.send(command),
+    ...(redis.isCluster &&
+      { nodes: (role?: string) => redis.nodes(role).map(withObjectOptions) }),
     clientSetName: (name: string) => redis.client("SETNAME", name),
     clientList: () => redis.client("LIST"),
     duplicate: (...args: unknown[]) => withObjectOptions(redis.duplicate(...args)),
-    pipeline: (...args: unknown[]) => extended(redis.pipeline(...args)),
-    multi: (...args: unknown[]) => extended(redis.multi(...args)),
+    pipeline: (...args: unknown[]) => batch(redis.pipeline(...args)),
+    multi: (...args: unknown[]) => batch(redis.multi(...args)),
   };
   const holderOf = (name: string | symbol) => Object.hasOwn(own, name) ? own : redis;
   return new Proxy(redis, {
     get(_, name, wrapper) {
       const holder = holderOf(name);
       const value = holder[name];
-      if (typeof value !== "function" || name === "constructor" || Object.hasOwn(holder, name)) {
-        return value;
-      }
+      if (typeof value !== "function" || name === "constructor" || holder === own) return value;
+      const isCommand = typeof name === "string" && commands.has(name);
+      if (!isCommand && Object.hasOwn(redis, name)) return value;
       // A method that is called on the wrapper couldn't reach the private fields of the client's class.
       return new Proxy(value, {
         apply(method, self, args) {
-          const result = Reflect.apply(method, self === wrapper ? redis : self, args);
+          if (isCommand && self === wrapper && method === redis[name]) {
+            return commands.call(name, args);
+          }
+          const result: Unchecked = Reflect.apply(method, self === wrapper ? redis : self, args);
+          // A stream of `SCAN` sends its commands later.
+          if (result?.opt?.redis === redis) result.opt.redis = wrapper;
           return result === redis ? wrapper : result;
         },
       });

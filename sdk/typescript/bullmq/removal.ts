@@ -10,8 +10,9 @@
 import type { ActionCounts, Job as StoredJob, JobCommand, JobFilter } from "../client.ts";
 import { mapSome } from "./children.ts";
 import { originOf } from "./job_fields.ts";
-import { type Filter, isUnanswered, type Link, TRIES_MAX, unless } from "./link.ts";
+import { type Filter, isUnanswered, type Link, TRIES_MAX } from "./link.ts";
 import { isCut, shownIdOf } from "./names.ts";
+import { unless } from "./unless.ts";
 
 /** The most that the API takes. */
 export const BATCH_JOBS = 500;

@@ -7,9 +7,10 @@
  */
 import { reachOfJob } from "./call_order.ts";
 import { removeTree } from "./children.ts";
-import { type Link, unless } from "./link.ts";
+import type { Link } from "./link.ts";
 import { openRuns } from "./run.ts";
 import { checkRemovable } from "./schedulers.ts";
+import { unless } from "./unless.ts";
 
 interface Retry {
   readonly queue: string;

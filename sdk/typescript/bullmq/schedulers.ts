@@ -14,7 +14,7 @@ import { NotSupportedError, warnOnce } from "./differences.ts";
 import { removeDueRun } from "./due_runs.ts";
 import { assertValues } from "./hidden_values.ts";
 import { checkOptions, type Origin, originOf, templateOf } from "./job_fields.ts";
-import { isUnanswered, type Link, TRIES_MAX, unless } from "./link.ts";
+import { isUnanswered, type Link, TRIES_MAX } from "./link.ts";
 import {
   fireIdOf,
   isHash,
@@ -26,6 +26,7 @@ import {
 } from "./names.ts";
 import type { JobSchedulerJson, RepeatableJob, RepeatOptions } from "./options.ts";
 import { payloadOf, submit } from "./submission.ts";
+import { unless } from "./unless.ts";
 
 const EVERY_MS_MIN = 1_000;
 
@@ -50,6 +51,8 @@ export async function upsert(
   warnOnce("scheduler");
   const { immediately: _, ...lasting } = repeat;
   const opts = { ...scheduler.opts, repeat: lasting, repeatJobKey: key, delay: undefined };
+  const template = templateOf(queue, { name, opts });
+  await link.prepare([template]);
   const ownId = scheduleIdOf(queue, labelOf(key, name));
   // The label of a hash has the job's name, which may have changed unless the key was made of it.
   const mayDiffer = isHash(key) && (!scheduler.isAligned || repeat.key !== undefined);
@@ -69,7 +72,7 @@ export async function upsert(
     overlap: "skip-unstarted",
     endAt: endMs === undefined ? undefined : new Date(endMs),
     count: left === Infinity ? undefined : left + (before?.fired ?? 0),
-    job: { ...templateOf(queue, { name, opts }), payload },
+    job: { ...template, payload },
   });
   const waiting = await unstartedRun(link, before);
   if (runsNow && schedule !== undefined) {
@@ -97,6 +100,7 @@ export async function upsert(
 
 /** The schedule of a scheduler's id, or of a repeatable job's key. */
 export async function find(link: Link, key: string): Promise<Schedule | undefined> {
+  await link.checkDatabase();
   if (!isHash(key)) return await read(link, scheduleIdOf(link.queue, key));
   return (await link.schedules()).find(({ id, job }) => {
     const { name, opts }: Origin = originOf(job!.name, job!.metadata) ??
@@ -170,7 +174,7 @@ export function repeatableOf(
 
 /** Programs for BullMQ before version 5 read the `jobId` as `id`. Later versions lack it, so it isn't enumerable. */
 function withId<Shown>(shown: Shown, id: string | null | undefined): Shown {
-  return Object.defineProperty(shown, "id", { value: id, writable: true });
+  return id == null ? shown : Object.defineProperty(shown, "id", { value: id, writable: true });
 }
 
 /** Resolves with the id of the run. Processes that have read the same `before` get one together. */

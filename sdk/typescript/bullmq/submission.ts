@@ -17,8 +17,9 @@ import {
   type Origin,
   originOf,
 } from "./job_fields.ts";
-import { isUnanswered, type Link, TRIES_MAX, unless } from "./link.ts";
+import { isUnanswered, type Link, TRIES_MAX } from "./link.ts";
 import { shownIdOf, storedIdOf } from "./names.ts";
+import { unless } from "./unless.ts";
 
 interface NewJob extends Origin {
   readonly data: unknown;
@@ -33,6 +34,8 @@ export async function submit(
   { unique, integerIds }: Pick<JobFields, "unique"> & { integerIds?: IntegerIds | undefined } = {},
 ): Promise<string> {
   const request = Object.assign(requestOf(link, job), unique && { unique });
+  const preparing = link.prepare([request]);
+  if (preparing) await preparing;
   if (integerIds) assignIds(link, [request], await integerIds.take(link, [job]));
   return idOf(link, job, await send(link, request));
 }
@@ -44,6 +47,8 @@ export async function submitAll(
   integerIds: IntegerIds | undefined,
 ): Promise<string[]> {
   const requests = jobs.map((job) => requestOf(link, job));
+  const preparing = link.prepare(requests);
+  if (preparing) await preparing;
   if (integerIds) assignIds(link, requests, await integerIds.take(link, jobs));
   const outcomes = await link.sharedPatientClient.submitMany(requests, {
     signal: link.patience.signal,

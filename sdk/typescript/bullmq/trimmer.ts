@@ -9,9 +9,10 @@
 import { mapSome } from "./children.ts";
 import { holdsParent } from "./flow_submission.ts";
 import { keepOf } from "./job_fields.ts";
-import { isKept, type Link, unless } from "./link.ts";
+import { isKept, type Link } from "./link.ts";
 import type { FinishedStatus, KeepJobs, WorkerOptions } from "./options.ts";
 import { applySilently, BATCH_JOBS, choose, removeFinished } from "./removal.ts";
+import { unless } from "./unless.ts";
 
 const TRIM_AFTER_MS = 2_000;
 /** So much of `count` may be surplus before the jobs are listed: then at most six are read for each that has ended. */

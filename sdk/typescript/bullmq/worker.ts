@@ -35,6 +35,7 @@ const UNLIMITED = { timeout: "24d" };
 const FIRST_FENCE_MAX = 2;
 const DRAINED_AFTER_MS = 250;
 const RETRY_START_MS = 5_000;
+const CHECK_DATABASE_MS = 60_000;
 const COMPARED_CHARS = 1_000;
 const RATE_LIMITED = new RateLimitError().message;
 
@@ -275,9 +276,11 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
 
   async #start(ended: Promise<void>): Promise<void> {
     // No job may start without its limit, and a node that is down must not end the worker.
-    while (this.#rate !== null && this.closing === undefined) {
+    const { link } = this;
+    while ((this.#rate !== null || link.database.isInDoubt) && this.closing === undefined) {
       try {
-        await setRate(this.link, "worker", this.#rate);
+        await link.checkDatabase();
+        if (this.#rate !== null) await setRate(link, "worker", this.#rate);
         break;
       } catch (error) {
         if (!isPassing(error)) throw error;
@@ -291,7 +294,18 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
     await this.#worker.start();
     this.#announceReady();
     this.#watchDrain();
+    if (link.database.isInDoubt) this.#watchDatabase(ended);
     await this.#confirmLimiter();
+  }
+
+  /** A producer of 0.10.0 may add jobs to the queue with the plain name later. */
+  #watchDatabase(ended: Promise<void>): void {
+    const report = (error: unknown) => isPassing(error) || this.emit("error", error);
+    const timer = setInterval(
+      () => this.link.checkDatabaseAgain().catch(report),
+      CHECK_DATABASE_MS,
+    );
+    void ended.then(() => clearInterval(timer));
   }
 
   /** Other processes can see the limiter only while the worker is connected, so they may have removed it. */
@@ -535,6 +549,7 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
 
 /** The same request may succeed later. */
 function isPassing(error: unknown): boolean {
+  if (error instanceof NotSupportedError) return false;
   const { status = 503 } = error as { status?: number };
   return status >= 500 || status === 429;
 }

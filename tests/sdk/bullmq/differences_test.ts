@@ -4,6 +4,7 @@ import process from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
 import { sha256 } from "../../../runtime/builtin_module_driver.ts";
 import * as layer from "../../../sdk/typescript/bullmq.ts";
+import { loadRedis } from "../../../sdk/typescript/bullmq/deps.ts";
 import { APPROXIMATED, REFUSED } from "../../../sdk/typescript/bullmq/differences.ts";
 import { isAmbiguous, queueNameOf } from "../../../sdk/typescript/bullmq/names.ts";
 import { createClient } from "../../../sdk/typescript/client.ts";
@@ -29,7 +30,6 @@ async function inProcessor(scene: Scene, use: (job: layer.Job) => Promise<unknow
 
 const APPROXIMATIONS: Record<keyof typeof APPROXIMATED, Use> = {
   "queue-name": (scene) => scene.queueWith({}, "{mail}"),
-  "database": (scene) => scene.queueWith({ connection: { ...scene.side.connection, db: 1 } }),
   "event-order": (scene) => scene.worker(() => 1, { autorun: false }).on("failed", () => {}),
   "bulk": async ({ queue }) => {
     const refused = { name: "a", data: 1, opts: { orrery: { timeout: "soon" } } };
@@ -48,7 +48,6 @@ const APPROXIMATIONS: Record<keyof typeof APPROXIMATED, Use> = {
     await scene.run(1, () => 1, { removeOnComplete: { count: 0 } });
     assert.deepEqual(await scene.queue.getCompleted(), []);
   },
-  "priority": add({ priority: 2 ** 21 }),
   "attempts": add({ attempts: 101 }),
   "deduplication": add({ deduplication: { id: "a", keepLastIfActive: true } }),
   "retry": ({ queue }) => queue.retryJobs(),
@@ -118,6 +117,19 @@ const APPROXIMATIONS: Record<keyof typeof APPROXIMATED, Use> = {
 
 const REFUSALS: Record<keyof typeof REFUSED, Use> = {
   "redis": async ({ queue }) => (await queue.client).get("key"),
+  "keys": async (scene) => {
+    // It never connects.
+    const Redis = await loadRedis<layer.RedisClient>();
+    const connection = new Redis(new URL(scene.queue.link.address.url).host, { lazyConnect: true });
+    await (await new layer.RedisConnection(connection).client).llen(scene.queue.keys["wait"]);
+  },
+  "database": async (scene) => {
+    await add({})(scene);
+    await scene.queueWith({ connection: { ...scene.side.connection, db: 1 } }).count();
+  },
+  "priority": async (scene) => {
+    for (const priority of [9, 10]) await add({ priority })(scene);
+  },
   "flows": ({ name: queueName, side }) => {
     const job = { name: "a", queueName };
     return new layer.FlowProducer(side).add({ ...job, children: Array(2_000).fill(job) });
@@ -180,7 +192,7 @@ async function checkWarnings(side: Side): Promise<void> {
       assert.deepEqual(codes.splice(0), [code]);
     }
     await using scene = new Scene(side);
-    await APPROXIMATIONS.priority(scene);
+    await APPROXIMATIONS.attempts(scene);
     assert.deepEqual(codes, []);
   } finally {
     process.emitWarning = emitWarning;

@@ -4,12 +4,7 @@ import { sha256 } from "../../../runtime/builtin_module_driver.ts";
 import * as library from "../../../sdk/typescript/bullmq.ts";
 import { Workspace } from "../../support/workspace.ts";
 import { behind, proxyOf } from "./proxy.ts";
-import { HOUR_MS, Scene, until } from "./scene.ts";
-
-function withVariable(name: string, value: string): Disposable {
-  Deno.env.set(name, value);
-  return { [Symbol.dispose]: () => Deno.env.delete(name) };
-}
+import { HOUR_MS, Scene, until, withVariable } from "./scene.ts";
 
 function withClockAt(ms: number): Disposable {
   const { now } = Date;

@@ -7,7 +7,7 @@ import { isInstalled } from "../../../tools/programs.ts";
 import { RedisProcess } from "../../support/redis_process.ts";
 import { Workspace } from "../../support/workspace.ts";
 import { bullmq5 } from "./deps.ts";
-import { Scene, until } from "./scene.ts";
+import { compareOn, Scene, until } from "./scene.ts";
 import type { Scenarios } from "./worker_scenarios.ts";
 
 const Redis = await loadRedis<layer.RedisClient>();
@@ -90,17 +90,8 @@ Deno.test({
     using _ = { [Symbol.dispose]: () => Deno.env.delete("ORRERY_URL") };
     const connection = { host: "127.0.0.1", port: redis.port };
 
-    for (const [name, scenario] of Object.entries(SCENARIOS)) {
-      await test.step(name, async () => {
-        const outcomes: unknown[] = [];
-        for (const library of [layer, bullmq5 as never]) {
-          await using scene = new Scene({ library, connection });
-          await scene.queue.waitUntilReady();
-          outcomes.push(await scenario(scene));
-        }
-        assert.deepEqual(outcomes[0], outcomes[1]);
-      });
-    }
+    const real = { library: bullmq5 as never, connection };
+    await compareOn(test, [{ library: layer, connection }, real], SCENARIOS);
     await test.step("waitUntilReady needs no Redis, and only a command fails without it", async () => {
       await redis.kill();
       const errors: Error[] = [];

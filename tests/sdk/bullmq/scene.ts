@@ -2,6 +2,7 @@
  * Scene: what a scenario needs to use one queue, on BullMQ or on `orrery/bullmq`.
  * @module
  */
+import assert from "node:assert/strict";
 import type * as Layer from "../../../sdk/typescript/bullmq.ts";
 import type { Job, Processor, Queue, QueueEvents, Worker } from "../../../sdk/typescript/bullmq.ts";
 import { eventually } from "../../support/eventually.ts";
@@ -115,4 +116,28 @@ export function outcomeOf(call: Promise<unknown>): Promise<unknown> {
 
 export function fail(message: string): never {
   throw new Error(message);
+}
+
+export function withVariable(name: string, value: string): Disposable {
+  Deno.env.set(name, value);
+  return { [Symbol.dispose]: () => Deno.env.delete(name) };
+}
+
+/** Plays each scenario on `orrery/bullmq` and on BullMQ 5, which must have the same outcome. */
+export async function compareOn(
+  test: Deno.TestContext,
+  sides: readonly [ours: Side, real: Side],
+  scenarios: Record<string, (scene: Scene) => unknown>,
+): Promise<void> {
+  for (const [name, scenario] of Object.entries(scenarios)) {
+    await test.step(name, async () => {
+      const outcomes: unknown[] = [];
+      for (const side of sides) {
+        await using scene = new Scene(side);
+        await scene.queue.waitUntilReady();
+        outcomes.push(await scenario(scene));
+      }
+      assert.deepEqual(outcomes[0], outcomes[1]);
+    });
+  }
 }

@@ -1,0 +1,143 @@
+/**
+ * PriorityLevels: gives each of a queue's priorities one of the nine levels that a node has below that of plain jobs.
+ *
+ * Intuition: BullMQ has two million priorities, and a queue uses a few. A new one gets a level between those of its
+ * neighbours, for good, so a process can remember it. Processes agree on the table through jobs that do nothing: a node
+ * gives the id of each version to only one submitter.
+ *
+ * Invariant: bullmq.P1. Of two priorities in a queue's table, the smaller has the earlier level.
+ * @module
+ */
+import { readVariable } from "../../../runtime/environment_driver.ts";
+import type { AnyHandlers, Client } from "../client.ts";
+import { idOf } from "../foreign.ts";
+import { NotSupportedError } from "./differences.ts";
+import { assertValues } from "./hidden_values.ts";
+import { BULLMQ_PRIORITY_MAX, FOR_EVER_MS, PRIORITY_FIRST, priorityIn } from "./job_fields.ts";
+import { storedIdOf } from "./names.ts";
+import { unless } from "./unless.ts";
+
+const VARIABLE = "ORRERY_BULLMQ_PRIORITIES";
+const LEVELS = PRIORITY_FIRST;
+const BEYOND = BULLMQ_PRIORITY_MAX + 1;
+const RETENTION = { completed: FOR_EVER_MS, failed: FOR_EVER_MS } as const;
+
+/** Levels by priority. Level 1 runs first. */
+type Table = Readonly<Record<number, number>>;
+
+/** The fields of a job, whose tags have BullMQ's priority. */
+export interface Prioritized {
+  readonly priority?: number | undefined;
+  readonly tags?: readonly string[] | undefined;
+}
+
+/** A queue, and the client to ask with. */
+interface Target {
+  readonly queue: string;
+  readonly patientClient: Client<AnyHandlers>;
+}
+
+const byPlace = new Map<string, PriorityLevels>();
+
+/** `place` names a queue of a node. Throws if the variable is invalid. */
+export function levelsOf(place: string): PriorityLevels {
+  const text = readVariable(VARIABLE);
+  if (text !== "") return new PriorityLevels(boundsIn(text));
+  if (!byPlace.has(place)) byPlace.set(place, new PriorityLevels());
+  return byPlace.get(place)!;
+}
+
+export class PriorityLevels {
+  #table: Table = {};
+  /** The end of the latest call that has to wait. */
+  #last: Promise<void> | undefined;
+
+  /** `bounds`: the largest priority of each level, if the application has listed them. */
+  constructor(private readonly bounds?: readonly number[]) {}
+
+  /** Sets each job's `priority`; undefined if that is done already. Calls end in their order, so no job overtakes another. */
+  assign(link: Target, jobs: readonly Prioritized[]): Promise<void> | undefined {
+    if (this.#last === undefined && this.#tryToAssign(jobs)) return undefined;
+    const turn = Promise.resolve(this.#last).then(async () => {
+      while (!this.#tryToAssign(jobs)) await this.#extend(link, jobs);
+    });
+    const forget = () => void (this.#last === end && (this.#last = undefined));
+    const end: Promise<void> = this.#last = turn.then(forget, forget);
+    return turn;
+  }
+
+  #tryToAssign(jobs: readonly Prioritized[]): boolean {
+    for (const job of jobs) {
+      const priority = priorityOf(job);
+      if (priority === 0) continue;
+      const level = this.bounds
+        ? this.bounds.findIndex((bound) => priority <= bound) + 1 || this.bounds.length
+        : this.#table[priority];
+      if (level === undefined) return false;
+      Object.assign(job, { priority: PRIORITY_FIRST - level });
+    }
+    return true;
+  }
+
+  /** Reads the table, and stores its next version if it lacks a priority. Another process may do that first. */
+  async #extend({ patientClient: client, queue: own }: Target, jobs: readonly Prioritized[]) {
+    const queue = idOf(`${own}.bullmq-priorities`);
+    let [table, id]: [Table, string] = [{}, ""];
+    for (let version = 1;; version++) {
+      id = storedIdOf(queue, String(version));
+      const record = await unless(404, client.job(id).get());
+      if (record === undefined) break;
+      assertValues(record);
+      table = record.payload as Table;
+    }
+    this.#table = table;
+    const missing = new Set(jobs.map(priorityOf).filter((one) => one !== 0 && !(one in table)));
+    if (missing.size === 0) return;
+    const next = withLevels(table, [...missing]);
+    if (next === undefined) {
+      const all = ascending([...Object.keys(table).map(Number), ...missing]);
+      const list = all.length > 2 * LEVELS ? `${all.length} priorities` : `the priorities ${all}`;
+      throw new NotSupportedError("priority", `${list} in the queue ${own} without a setting`);
+    }
+    const options = { id, queue, retention: RETENTION };
+    if (await unless(409, client.submit("noop", next, options))) this.#table = next;
+  }
+}
+
+/** Spreads new priorities evenly over the free levels between their neighbours. Undefined if there are too few. */
+export function withLevels(before: Table, added: readonly number[]): Table | undefined {
+  const priorities = [...Object.keys(before).map(Number), ...added];
+  const isSmall = priorities.every((priority) => priority <= LEVELS);
+  const table: Record<number, number> = { ...before, 0: 0, [BEYOND]: LEVELS + 1 };
+  const all = ascending([0, ...priorities, BEYOND]);
+  for (const [at, priority] of all.entries()) {
+    if (priority in table) continue;
+    const end = all.findIndex((other, place) => place > at && other in table);
+    const [lower, upper] = [all[at - 1]!, all[end]!];
+    const [below, above] = [table[lower]!, table[upper]!];
+    const step = Math.floor((above - below) / (end - at + 1));
+    if (step === 0) return undefined;
+    // No more levels stay free on either side than there are priorities.
+    const [earliest, latest] = [above - (upper - priority), below + (priority - lower)];
+    table[priority] = isSmall ? priority : Math.min(latest, Math.max(below + step, earliest));
+  }
+  return Object.fromEntries(priorities.map((priority) => [priority, table[priority]!]));
+}
+
+function priorityOf({ tags }: Prioritized): number {
+  return tags === undefined ? 0 : priorityIn(tags);
+}
+
+function ascending(numbers: number[]): number[] {
+  return numbers.sort((one, other) => one - other);
+}
+
+function boundsIn(text: string): number[] {
+  const bounds = text.split(",").map(Number);
+  const rises = bounds.every((one, at) => Number.isInteger(one) && one > (bounds[at - 1] ?? 0));
+  if (rises && bounds.length <= LEVELS) return bounds;
+  throw new Error(
+    `${VARIABLE} is ${JSON.stringify(text)}: list up to nine priorities in ascending order, ` +
+      'as in "10,100,1000", or remove it',
+  );
+}
