@@ -43,7 +43,7 @@ const byPlace = new Map<string, PriorityLevels>();
 export function levelsOf(place: string): PriorityLevels {
   const text = readVariable(VARIABLE);
   if (text !== "") return new PriorityLevels(boundsIn(text));
-  if (!byPlace.has(place)) byPlace.set(place, new PriorityLevels());
+  if (!byPlace.has(place)) byPlace.set(place, new PriorityLevels(undefined));
   return byPlace.get(place)!;
 }
 
@@ -53,7 +53,7 @@ export class PriorityLevels {
   #last: Promise<void> | undefined;
 
   /** `bounds`: the largest priority of each level, if the application has listed them. */
-  constructor(private readonly bounds?: readonly number[]) {}
+  constructor(private readonly bounds: readonly number[] | undefined) {}
 
   /** Sets each job's `priority`; undefined if that is done already. Calls end in their order, so no job overtakes another. */
   assign(link: Target, jobs: readonly Prioritized[]): Promise<void> | undefined {
