@@ -16,7 +16,6 @@ const TERMS_FORGOTTEN_MIN = 64;
 export class ExpiryDeletion {
   readonly #expired: Statement;
   readonly #deletions: readonly Statement[];
-  readonly #firstSeq: Statement;
   readonly #putLastSeq: Statement;
 
   constructor(
@@ -30,7 +29,6 @@ export class ExpiryDeletion {
     this.#deletions = ["actor", "body", "journal"].map((table) =>
       database.prepare(`DELETE FROM ${table} WHERE seq = ?`)
     );
-    this.#firstSeq = database.prepare("SELECT min(seq) FROM actor");
     this.#putLastSeq = database.prepare(
       "INSERT INTO meta VALUES('lastSeq', ?) ON CONFLICT DO UPDATE SET value = excluded.value",
     );
@@ -58,8 +56,7 @@ export class ExpiryDeletion {
     terms.flush();
     terms.forgetUnused(TERMS_FORGOTTEN_MIN + left);
     this.#putLastSeq.run(query.lastSeq);
-    const firstSeq = this.#firstSeq.get()?.[0];
-    if (typeof firstSeq === "number") marks.sweep(firstSeq);
+    marks.sweep(rows.length);
     return rows.length;
   }
 }

@@ -14,8 +14,9 @@ import type { Database, Statement } from "./database.ts";
 
 /** A new entry is added when the newest creation time has advanced by this much, ms. */
 const ENTRY_EVERY_MS = 1_000;
-/** Entries checked by one run of expiry. */
-const ENTRIES_SWEPT_MAX = 1_000;
+/** Entries checked by one run of expiry, beside one for each actor that it deletes. */
+const ENTRIES_CHECKED_MIN = 64;
+const BEFORE_ALL = { at: Number.MIN_SAFE_INTEGER, seq: 0 };
 
 export class TimeIndex {
   readonly #before: Statement;
@@ -23,12 +24,16 @@ export class TimeIndex {
   readonly #put: Statement;
   readonly #last: Statement;
   readonly #drop: Statement;
+  readonly #following: Statement;
+  readonly #actorBetween: Statement;
   readonly #late: Statement;
   readonly #putLate: Statement;
   #newestMs = -Infinity;
   #markedMs = -Infinity;
   #lateMs = 0;
   #lateStoredMs = 0;
+  /** The last entry that {@link sweep} has checked. */
+  #checked = BEFORE_ALL;
 
   constructor(database: Database) {
     this.#before = database.prepare(
@@ -41,11 +46,11 @@ export class TimeIndex {
     this.#putLate = database.prepare(
       "INSERT INTO meta VALUES('lateMs', ?) ON CONFLICT DO UPDATE SET value = excluded.value",
     );
-    this.#drop = database.prepare(
-      `DELETE FROM mark WHERE at IN (
-         SELECT at FROM (SELECT at, seq FROM mark ORDER BY at LIMIT ${ENTRIES_SWEPT_MAX})
-         WHERE seq < ? AND at < (SELECT max(at) FROM mark))`,
+    this.#drop = database.prepare("DELETE FROM mark WHERE at = ?");
+    this.#following = database.prepare(
+      "SELECT at, seq FROM mark WHERE at > ? AND at < (SELECT max(at) FROM mark) ORDER BY at LIMIT ?",
     );
+    this.#actorBetween = database.prepare("SELECT 1 FROM actor WHERE seq > ? AND seq <= ? LIMIT 1");
     this.reload();
   }
 
@@ -84,8 +89,14 @@ export class TimeIndex {
     };
   }
 
-  /** Deletes old entries below `firstSeq`, the lowest serial there is; the last entry stays for {@link reload}. */
-  sweep(firstSeq: number): void {
-    this.#drop.run(firstSeq);
+  /** Checks the next entries in turn, and deletes those whose actors are gone. The last one stays for {@link reload}. */
+  sweep(deletedActors: number): void {
+    const limit = ENTRIES_CHECKED_MIN + deletedActors;
+    const entries = this.#following.all(this.#checked.at, limit) as [number, number][];
+    for (const [at, seq] of entries) {
+      if (this.#actorBetween.get(this.#checked.seq, seq) === undefined) this.#drop.run(at);
+      this.#checked = { at, seq };
+    }
+    if (entries.length < limit) this.#checked = BEFORE_ALL;
   }
 }
