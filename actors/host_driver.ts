@@ -96,9 +96,7 @@ export class ActorHost {
     awakeMax: number,
   ): OutboxDriver<Content, Item> {
     const { clock, system } = this;
-    const admission = this.workAdmission(
-      Math.min(awakeMax, this.#options.entriesAwakeMax ?? awakeMax),
-    );
+    const admission = this.outboxAdmission(awakeMax);
     const driver = new OutboxDriver(route, { clock, admission, system });
     this.register({
       behaviour: outboxBehaviour<Content>(route.outbox),
@@ -106,6 +104,11 @@ export class ActorHost {
       admission,
     });
     return driver;
+  }
+
+  /** For the entries of an outbox, of which `awakeMax` are told at once. */
+  outboxAdmission(awakeMax: number): WorkAdmission {
+    return this.workAdmission(Math.min(awakeMax, this.#options.entriesAwakeMax ?? awakeMax));
   }
 
   /** For actors whose wake-up begins work outside of them. `laneOf`: each waits in a lane of its own. */

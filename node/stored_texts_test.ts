@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { calendarBehaviour } from "../actors/calendar/behaviour.ts";
 import { ALERT_OUTBOX } from "../actors/alert/outbox.ts";
-import { DEADLINES } from "../actors/deadline/behaviour.ts";
+import { DEADLINES } from "../actors/deadline/looks.ts";
 import { decodeLine } from "../actors/job/attempt/step_journal.ts";
 import { plainFlowBehaviour } from "../actors/flow/testing/wiring.ts";
 import { decodeFlow, encodeFlowBody } from "../actors/flow/codec.ts";

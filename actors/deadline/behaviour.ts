@@ -11,13 +11,14 @@
  * Invariants:
  *   deadline.DL1. Every moment is told to the job at least once after it passed, whichever nodes fail meanwhile
  *       (outbox.OB2).
- *   deadline.DL2. It is inserted before its job; one whose job never came, or is gone, ends by itself (outbox.OB4).
+ *   deadline.DL2. It is inserted before its job; one whose job never came, or is gone, ends by itself (outbox.OB4),
+ *       and a far one long before its moment (looks.ts).
  *   deadline.DL3. Its id depends on its moments and its creation: a job's id may be used again while the deadline of the
  *       earlier job is still there.
  * @module
  */
 import type { ReducerContext } from "../../runtime/actor/behaviour.ts";
-import { type ActorId, actorId, fnv1a } from "../../runtime/ids.ts";
+import type { ActorId } from "../../runtime/ids.ts";
 import type { Draft } from "../../runtime/snapshot.ts";
 import { JOB_KIND } from "../job/codec.ts";
 import { firstChanceMs } from "../job/deadlines/cancel_time.ts";
@@ -26,38 +27,17 @@ import { deadlinesOf, hasSla } from "../job/deadlines/sla.ts";
 import type { JobMessage } from "../job/messages.ts";
 import type { JobSpec } from "../job/spec.ts";
 import { largeInputChars } from "../job/value_limit.ts";
-import { draftOfEntry, type Outbox, type OutboxRoute } from "../outbox/outbox.ts";
-import { WHEN_PASSED } from "../outbox/timing.ts";
+import type { OutboxRoute } from "../outbox/outbox.ts";
+import { deadlineId, jobOfDeadline } from "./ids.ts";
+import { type DeadlineContent, DEADLINES, encodeDeadline, newDeadline } from "./looks.ts";
 
-/** How deadlines are stored. */
-export const DEADLINES: Outbox = { kind: "deadline", title: "a deadline", timing: WHEN_PASSED };
-/** Ids of deadlines end in this, a dash and a hash, or up to 0.2.0 also in this alone; jobs' own ids must not. */
-const DEADLINE_MARK = "@deadline";
-const DEADLINE_ID = /@deadline(-[0-9a-z]*)?$/;
-/** A deadline that ends sooner than this isn't worth a label, ms. */
-const FAR_MS = 600_000;
-
-/** A deadline tells its job the latest moment that has passed. Its content says whether the job had a large payload. */
-export const DEADLINE_ROUTE: OutboxRoute<"large" | null, number> = {
+/** A deadline tells its job the latest moment that has passed. */
+export const DEADLINE_ROUTE: OutboxRoute<DeadlineContent, number> = {
   outbox: DEADLINES,
   recipient: JOB_KIND,
   items: (size, { id, atMs }) => [{ to: jobOfDeadline(id), item: atMs, isLarge: size === "large" }],
   messageOf: (momentsMs): JobMessage => ({ kind: "deadline", atMs: Math.max(...momentsMs) }),
 };
-
-export function jobOfDeadline(id: ActorId): ActorId {
-  return actorId(id.slice(0, id.lastIndexOf(DEADLINE_MARK)));
-}
-
-/** By this label, a purge finds the far deadlines of a job. Those of other jobs can have the same. */
-export function farLabelOf(job: ActorId): string {
-  return `of=${(fnv1a(job) >>> 0).toString(36)}`;
-}
-
-/** Tells whether `id` is that of a deadline. */
-export function isDeadlineId(id: string): boolean {
-  return DEADLINE_ID.test(id);
-}
 
 /**
  * What is inserted before a job with service levels, an expiry or a time to be told (deadline.DL2), or with the change that
@@ -96,12 +76,13 @@ function draftOfMoments(
   moments: readonly number[],
   { id, nowMs, origin }: { readonly id: ActorId; readonly nowMs: number; readonly origin: string },
 ): Omit<Draft, "shard"> {
-  const hash = (fnv1a(`${origin} ${moments}`) >>> 0).toString(36); // (deadline.DL3)
-  return draftOfEntry(DEADLINES, {
-    id: actorId(`${id}${DEADLINE_MARK}-${hash}`),
-    content: largeInputChars(spec) > 0 ? "large" : null,
-    nowMs,
-    labels: Math.max(...moments) > nowMs + FAR_MS ? [farLabelOf(id)] : [],
-    momentsMs: [...new Set(moments)].sort((one, other) => one - other),
-  });
+  const content = largeInputChars(spec) > 0 ? "large" : null;
+  const momentsMs = [...new Set(moments)].sort((one, other) => one - other);
+  return {
+    id: deadlineId(id, `${origin} ${moments}`), // (deadline.DL3)
+    kind: DEADLINES.kind,
+    createdAtMs: nowMs,
+    body: JSON.stringify(content),
+    ...encodeDeadline(newDeadline(id, { content, createdAtMs: nowMs, momentsMs })),
+  };
 }

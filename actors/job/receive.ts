@@ -24,7 +24,6 @@ import { withDeclaredDelivery } from "./declared_delivery.ts";
 import { adopted, ended, supervise } from "./ending.ts";
 import { endDeferred, giveUp, markCall, withoutGivenUp } from "./failure/deferred_end.ts";
 import { reindex, setDismissed } from "./failure/dismiss.ts";
-import { withToldDeadline } from "./leftovers.ts";
 import type { JobMessage, StartMessage } from "./messages.ts";
 import { isOwn } from "./ownership.ts";
 import { checkpoint, commitStart, deadline, news, progress } from "./reports.ts";
@@ -142,7 +141,7 @@ export function receive(
     case "restore":
       return setDismissed(job, message.kind === "dismiss");
     case "deadline":
-      return withToldDeadline(deadline(job, message, context));
+      return deadline(job, message, context);
     case "handler-known":
       return handlerKnown(job);
     case "cancel":

@@ -57,8 +57,8 @@ export interface OutboxEntry<Content> extends OutboxTimes {
 
 /** What an entry receives. */
 export type OutboxMessage =
-  /** Its time has come. With `afterMs`, it gets a further moment so long from now instead, unless it is over. */
-  | { readonly kind: "wake"; readonly afterMs?: number }
+  /** Its time has come. */
+  | { readonly kind: "wake" }
   /** All was told up to `atMs`; absent: all of it. `gone`: there was no recipient. */
   | { readonly kind: "told"; readonly atMs?: number; readonly gone?: boolean };
 
@@ -121,9 +121,6 @@ export function outboxBehaviour<Content>(outbox: Outbox): OutboxBehaviour<Conten
     receive: (entry, message, { nowMs }) => {
       switch (message.kind) {
         case "wake": {
-          if (message.afterMs !== undefined) {
-            return { state: withMoment(entry, nowMs + message.afterMs), effects: [] };
-          }
           const atMs = outbox.timing.due(entry.momentsMs, nowMs);
           const { content } = entry;
           return {
@@ -151,12 +148,11 @@ export function outboxBehaviour<Content>(outbox: Outbox): OutboxBehaviour<Conten
 /** What a transition at `nowMs` carries, to tell `content` at these moments (outbox.OB1). */
 export function draftOfEntry(
   outbox: Outbox,
-  { id, content, nowMs, momentsMs = [nowMs], labels = [] }: {
+  { id, content, nowMs, momentsMs = [nowMs] }: {
     readonly id: ActorId;
     readonly content: unknown;
     readonly nowMs: number;
     readonly momentsMs?: readonly number[];
-    readonly labels?: readonly string[];
   },
 ): Omit<Draft, "shard"> {
   return {
@@ -164,7 +160,7 @@ export function draftOfEntry(
     kind: outbox.kind,
     createdAtMs: nowMs,
     body: JSON.stringify(content),
-    ...encode(outbox, { momentsMs, overAtMs: null, content, labels }),
+    ...encode(outbox, { momentsMs, overAtMs: null, content }),
   };
 }
 
@@ -175,11 +171,6 @@ export function isTold({ timing }: Outbox, snapshot: Snapshot | undefined): bool
   } catch {
     return true;
   }
-}
-
-function withMoment<Content>(entry: OutboxEntry<Content>, atMs: number): OutboxEntry<Content> {
-  if (entry.overAtMs !== null) return entry;
-  return { ...entry, momentsMs: [...entry.momentsMs, atMs].sort((one, other) => one - other) };
 }
 
 /** While its recipient may still come, a moment stays to be told (outbox.OB4). */

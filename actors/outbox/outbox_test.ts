@@ -4,7 +4,7 @@ import { actorId, type ShardId } from "../../runtime/ids.ts";
 import { ARM_AHEAD_MS } from "../../runtime/limits.ts";
 import type { Draft, Snapshot } from "../../runtime/snapshot.ts";
 import { ALERT_OUTBOX } from "../alert/outbox.ts";
-import { DEADLINES } from "../deadline/behaviour.ts";
+import { DEADLINES } from "../deadline/looks.ts";
 import { contextOf, NOW_MS } from "../job/testing/samples.ts";
 import { WEBHOOK_OUTBOX } from "../webhook/outbox.ts";
 import {

@@ -83,15 +83,16 @@ export type UniqueKeyMessage =
   | ReadHolder & { readonly kind: "readmit"; readonly holder: KeyHolder }
   /** The job for which the key was reserved exists now. */
   | { readonly kind: "stored"; readonly claim: string }
-  /** With `later`: that job was purged, so it is looked for after this time at the latest, and not now. */
+  /** With `later`: that job may go earlier than expected, so it is looked for after this time at the latest, and not now. */
   | { readonly kind: "wake"; readonly later?: { readonly jobId: string; readonly afterMs: number } }
-  /** The answer to `look`; `startedAtMs`: the job's first start, if it is known. */
+  /** The answer to `look`; `startedAtMs`: the job's first start, and `expireAtMs`: its deletion, if they are known. */
   | {
     readonly kind: "looked";
     readonly jobId: string;
     readonly over: boolean;
     readonly isDeleted?: boolean;
     readonly startedAtMs?: number;
+    readonly expireAtMs?: number;
   }
   /** A job with the key has ended. */
   | { readonly kind: "job-over"; readonly jobId: string }
@@ -322,7 +323,7 @@ function freed(state: UniqueKeyState, jobId: string, nowMs: number): UniqueKeySt
 /** An unneeded key expires; until then another job may still be admitted. */
 function looked(
   state: UniqueKeyState,
-  { jobId, over, isDeleted, startedAtMs = -Infinity }: Extract<
+  { jobId, over, isDeleted, startedAtMs = -Infinity, expireAtMs = 0 }: Extract<
     UniqueKeyMessage,
     { readonly kind: "looked" }
   >,
@@ -340,11 +341,12 @@ function looked(
     nowMs >= startedAtMs + Math.max(holder.everyMs ?? 0, KEPT_AFTER_START_MS);
   // A deleted job may have started a moment ago.
   const forgottenAtMs = nowMs + (isDeleted ? KEPT_AFTER_START_MS : 0);
-  return {
-    state: isFree ? { holder, lookAtMs: null, forgottenAtMs } : state,
-    reply: DONE,
-    effects: [],
-  };
+  if (isFree) return { state: { holder, lookAtMs: null, forgottenAtMs }, reply: DONE, effects: [] };
+  // An ended job may be kept for the whole of a long window.
+  const lookAtMs = Math.min(holder?.keptToMs ?? 0, expireAtMs) + HOLDER_CHECK_EVERY_MS;
+  const waits = over && holder?.jobId === jobId && releaseOf(holder).length === 0 &&
+    lookAtMs > (state.lookAtMs ?? Infinity) + HOLDER_CHECK_EVERY_MS;
+  return { state: waits ? { ...state, lookAtMs } : state, reply: DONE, effects: [] };
 }
 
 /** The job has not come. If it was to follow another, that one holds the key again. */

@@ -137,7 +137,7 @@ Deno.test("look reports whether the job has ended, and nothing when the store do
   await Promise.resolve();
   assert.deepEqual(sent, [
     `looked hash@1 false ${NOW_MS}`,
-    `looked hash@2 true ${NOW_MS - 10}`,
+    `looked hash@2 true ${NOW_MS - 10} ${NOW_MS + 259_199_999}`,
     "looked hash@3 true true",
   ]);
 });

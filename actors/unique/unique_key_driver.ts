@@ -57,7 +57,9 @@ export function performUniqueKeys(
           const over = isOver(found) && !(state && (owesSignals(state) || isWindingDown(state))); // (unique.Q9)
           const started = typeof startedAtMs === "number" && { startedAtMs };
           const deleted = found === undefined && { isDeleted: true };
-          send(id, { kind: "looked", jobId, over, ...started, ...deleted });
+          const expireAtMs = found?.index.expireAtMs;
+          const expiry = typeof expireAtMs === "number" && { expireAtMs };
+          send(id, { kind: "looked", jobId, over, ...started, ...deleted, ...expiry });
         }).catch(reportIfBug);
       case "watch":
         return sendToOwn({ kind: "observe", observer: id }, (settled) => {

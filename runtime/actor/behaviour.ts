@@ -73,8 +73,8 @@ export interface Stored {
 
 /** Finds actors that an earlier version has indexed in another way; the owner of their shard writes them anew. */
 export interface Reindexing<Message> {
-  /** Each of those actors carries one of these labels. */
-  readonly among: readonly string[];
+  /** Each of those actors carries one of these labels; absent: they have none, and the whole store is searched. */
+  readonly among?: readonly string[];
   /** Recognises them by their tally. */
   readonly isOld: (tally: string) => boolean;
   /** Where the tally doesn't tell: recognises them among the actors with such a tally. A mark ends that search (system.RM1). */

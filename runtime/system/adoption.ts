@@ -159,7 +159,8 @@ async function reindex(
   if (shards.length === 0) return;
   const tallies = await answerOf(() => options.store.tallies(kind), options);
   if (![...tallies?.keys() ?? []].some(isOld)) return;
-  for await (const found of pagesOf({ kind, labels: [], anyOf: among }, shards, options)) {
+  const search = { kind, labels: [], ...(among && { anyOf: among }) };
+  for await (const found of pagesOf(search, shards, options)) {
     const old = found.filter(({ index }) => isOld(index.tally) && isOldIndex(index));
     await Promise.all(old.map(async ({ id, shard }) => {
       const outcome = await new Promise<Settled>((settled) =>

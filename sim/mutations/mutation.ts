@@ -4,7 +4,7 @@
  * @module
  */
 import type { JobEffect, JobMessage, JobReply } from "../../actors/job/messages.ts";
-import type { OutboxBehaviour } from "../../actors/outbox/outbox.ts";
+import type { DeadlineBehaviour } from "../../actors/deadline/looks.ts";
 import type { Executor } from "../../dispatch/executor.ts";
 import type { HandlerContext } from "../../handler/define.ts";
 import type { QueueSlotLimits } from "../../dispatch/slots.ts";
@@ -67,7 +67,7 @@ export interface Mutation {
     perform: Perform<JobEffect>,
   ) => JobBehaviour;
   readonly flow?: (behaviour: ReturnType<typeof flowBehaviour>) => ReturnType<typeof flowBehaviour>;
-  readonly deadline?: (behaviour: OutboxBehaviour<null>) => OutboxBehaviour<null>;
+  readonly deadline?: (behaviour: DeadlineBehaviour) => DeadlineBehaviour;
   readonly uniqueKey?: (behaviour: typeof uniqueKeyBehaviour) => typeof uniqueKeyBehaviour;
   readonly orderedKey?: (behaviour: typeof orderedKeyBehaviour) => typeof orderedKeyBehaviour;
   readonly limiter?: (behaviour: typeof limiterBehaviour) => typeof limiterBehaviour;

@@ -14,7 +14,7 @@ import type {
   AttemptOutcome,
   AttemptReports,
 } from "../../actors/job/attempt/attempt.ts";
-import { DEADLINES } from "../../actors/deadline/behaviour.ts";
+import { DEADLINES } from "../../actors/deadline/looks.ts";
 import { JOB_KIND } from "../../actors/job/codec.ts";
 import type { JobState } from "../../actors/job/state.ts";
 import { LIMITER_KIND } from "../../actors/limiter/codec.ts";

@@ -321,6 +321,20 @@ SCENARIOS["the id, the key and the far deadline of a purged job"] = {
   },
 };
 
+SCENARIOS["a far deadline that looks for its job"] = {
+  async begin({ ask }) {
+    await ask("POST /job", { name: "nobody", id: "waits", expires: "2h" });
+  },
+  lasts: "2m",
+  stores: /deadline/,
+  async finish({ all, ask, pass }) {
+    await pass("3h");
+    assert.equal((await ask("GET /job/waits")).error.name, "JobExpired");
+    const left = (await all("deadline")).filter(({ index }) => index.expireAtMs === null);
+    assert.deepEqual(left, []);
+  },
+};
+
 SCENARIOS["a flow with an expired job, and a schedule"] = {
   async begin({ ask }) {
     const jobs = [{ key: "late", job: { name: "nobodys", expires: "2s" } }];

@@ -12,7 +12,8 @@
  */
 import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
 import { writtenDuration } from "../../../runtime/duration.ts";
-import { draftOfMoment, isDeadlineId } from "../../deadline/behaviour.ts";
+import { draftOfMoment } from "../../deadline/behaviour.ts";
+import { isDeadlineId } from "../../deadline/ids.ts";
 import { briefError } from "../attempt/error.ts";
 import { cancel } from "../commands/commands.ts";
 import type { JobState } from "../state.ts";

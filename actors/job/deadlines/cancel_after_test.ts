@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { isDeadlineId } from "../../deadline/behaviour.ts";
+import { isDeadlineId } from "../../deadline/ids.ts";
 import { decodeHead, encodeHead } from "../stored/head.ts";
 import type { JobMessage } from "../messages.ts";
 import type { JobState } from "../state.ts";

@@ -417,7 +417,8 @@ function wakeAtMs(job: JobState): number | null {
   return keptPlaceOf(job) ?? job.runAtMs;
 }
 
-function expireAtMs(job: JobState): number | null {
+/** When the store may delete the job, ms; null: not yet known. */
+export function expireAtMs(job: JobState): number | null {
   const { state, finishedAtMs, spec } = job;
   if (finishedAtMs === null || isWindingDown(job) || owesSignals(job)) return null;
   const { completedMs, failedMs } = spec.retention;

@@ -49,10 +49,18 @@ export interface Verdict {
   readonly handled: boolean;
 }
 
-export interface PurgedJob {
+/** Who is to look for the job `id`. */
+export interface Leftovers {
   readonly id: ActorId;
-  /** Only if the id isn't named after it. */
-  readonly uniqueKey?: string | undefined;
+  /** By the hash in the job's id, or by its text if the job has an id of its own. */
+  readonly key?:
+    | (
+      & { readonly afterMs: number }
+      & ({ readonly hash: string; readonly variant: string | undefined } | {
+        readonly uniqueKey: string;
+      })
+    )
+    | undefined;
   readonly hasDeadlines: boolean;
 }
 
@@ -96,8 +104,8 @@ export interface ChildNews {
   readonly late?: ActorId | undefined;
   /** What the repair of the job `from` has left to do (../follow_up.ts). */
   readonly followUp?: FollowUp & { readonly from: ActorId } | undefined;
-  /** A purged job that may leave records behind (../leftovers.ts). */
-  readonly purged?: PurgedJob | undefined;
+  /** A job that may leave records behind (../leftovers.ts). */
+  readonly leftovers?: Leftovers | undefined;
   /** The fan-outs of a parent's earlier run. Their journals can be too many to delete in one commit. */
   readonly drop?: { readonly parent: ActorId } & Pick<JobWaits, "itemPages"> | undefined;
 }

@@ -34,7 +34,7 @@ import {
   expiryOf,
   hasLargeChild,
   keysAfterDeletionOf,
-  type PurgedJob,
+  type Leftovers,
   skippedEndOf,
 } from "./outbox.ts";
 import { isRetrying, pacesOf } from "./pace.ts";
@@ -64,7 +64,7 @@ type Item =
   | { readonly kind: "item" | "holds-below"; readonly child: ActorId }
   | { readonly kind: "pass-on" | "late" }
   | { readonly kind: "judged"; readonly parent: ActorId; readonly handled: boolean }
-  | { readonly kind: "purged"; readonly job: PurgedJob }
+  | { readonly kind: "leftovers"; readonly job: Leftovers }
   | { readonly kind: "follow-up"; readonly followUp: FollowUp }
   | { readonly kind: "retry" } & ChildRetry
   | { readonly kind: "drop"; readonly streams: readonly string[] };
@@ -86,8 +86,8 @@ export interface ChildNewsOptions {
   readonly passOnSignals: (id: ActorId) => Promise<void>;
   /** Releases or deletes a job that has lost the reservation of its unique key. Rejects likewise. */
   readonly settleLateJob: (id: ActorId) => Promise<void>;
-  /** Lets the deadlines and the key of a purged job end. Rejects likewise. */
-  readonly endLeftovers: (job: PurgedJob) => Promise<void>;
+  /** Lets the deadlines and the key of a deleted job end. Rejects likewise. */
+  readonly endLeftovers: (job: Leftovers) => Promise<void>;
   /** Rejects likewise. */
   readonly followUp: (followUp: FollowUp) => Promise<void>;
   /** Tells a unique key that its job has wound down. The key also asks by itself, so this may be lost. */
@@ -118,7 +118,7 @@ export class ChildNewsDriver {
       else if (item.kind === "judged") await this.#judge(id, item);
       else if (item.kind === "pass-on") await this.#options.passOnSignals(id);
       else if (item.kind === "late") await this.#options.settleLateJob(id);
-      else if (item.kind === "purged") await this.#options.endLeftovers(item.job);
+      else if (item.kind === "leftovers") await this.#options.endLeftovers(item.job);
       else if (item.kind === "follow-up") await this.#options.followUp(item.followUp);
       else if (item.kind === "over") this.#options.tellKey(item.key, id);
       else if (item.kind === "recheck") await this.#recheck(id);
@@ -515,7 +515,7 @@ function itemsOf(
   }
   if (news.remind) return [{ to: news.remind, item: { kind: "remind" } }];
   const { ended, fill, cancel = [], revoke, stopLine, retry, drop, check = [], passOn } = news;
-  const { item, holds, giveUp, over, recheck, late, purged, readsLarge } = news;
+  const { item, holds, giveUp, over, recheck, late, leftovers, readsLarge } = news;
   const size = readsLarge && { isLarge: true };
   const items: OutboxItem<Item>[] = cancel.map((to) => ({ to, item: { kind: "cancel" }, ...size }));
   if (retry) {
@@ -548,7 +548,7 @@ function itemsOf(
   if (recheck) items.push({ to: recheck, item: { kind: "recheck" } });
   if (passOn) items.push({ to: passOn, item: { kind: "pass-on" } });
   if (late) items.push({ to: late, item: { kind: "late" } });
-  if (purged) items.push({ to: purged.id, item: { kind: "purged", job: purged } });
+  if (leftovers) items.push({ to: leftovers.id, item: { kind: "leftovers", job: leftovers } });
   if (drop) {
     items.push({ to: drop.parent, item: { kind: "drop", streams: fanOutJournalsOf(drop) } });
   }
