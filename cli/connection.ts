@@ -11,6 +11,7 @@ import {
   UnreachableError,
 } from "../sdk/typescript/client.ts";
 import { Addresses } from "../sdk/typescript/client/addresses.ts";
+import { isForeign, noNode, problemOf } from "../sdk/typescript/client/failures.ts";
 import { addressOf, askReady, type ClientOptions } from "../sdk/typescript/client/requester.ts";
 import { wasNotSent } from "../sdk/typescript/client/retry_age.ts";
 import { fetchTransport } from "../sdk/typescript/client/transport.ts";
@@ -92,8 +93,8 @@ export async function exchange(
   const headers = { ...plan.headers, ...keyHeader(plan, world) };
   const { method = "GET" } = plan;
   const addresses = addressesIn(plan.url, world);
-  await addresses.choosing();
   for (let left = addresses.urls.length - 1;; left--) {
+    await addresses.choosing();
     const request = new AbortController();
     const visit = addresses.visit({ giveUp: (reason) => request.abort(reason), isStream: false });
     try {
@@ -106,6 +107,10 @@ export async function exchange(
         ...(plan.body != null && { body: plan.body }),
       });
       const text = await response.text();
+      const isNoNode = response.ok
+        ? addresses.areSeveral && isPage(plan.path, response, text)
+        : isForeign(problemOf(response, text)) && await addresses.leaves(visit.url);
+      if (isNoNode) throw noNode(response.status);
       visit.end();
       if (response.status === 503 && left > 0) await addresses.check();
       if (response.status !== 503 || left === 0 || addresses.url === visit.url) {
@@ -116,6 +121,17 @@ export async function exchange(
       if (left > 0 && (method === "GET" || wasNotSent(error))) continue;
       throw new UnreachableError(addresses.areSeveral ? visit.url : plan.url, error);
     }
+  }
+}
+
+/** Tells whether a success isn't a node's, as a maintenance page. */
+function isPage(path: string, { status }: Response, text: string): boolean {
+  if (status === 204 || path === "/metrics") return false;
+  try {
+    JSON.parse(text);
+    return false;
+  } catch {
+    return true;
   }
 }
 

@@ -63,6 +63,17 @@ Deno.test("Gateway refuses a write that arrives after its Arrive-By (http.AB1)",
   assert.equal((await ask("POST /job", { body, ...by(nodeMs) })).status, 202);
 });
 
+Deno.test("Gateway tells its time to a client whose Arrive-By is far ahead", async () => {
+  const { ask, clock } = setup();
+  const told = [];
+  for (const aheadMs of [120_000, 200_000]) {
+    const headers = { "arrive-by": String(clock.wallMs() + aheadMs) };
+    const answer = await ask("POST /job", { body: { name: "mail" }, headers });
+    told.push(answer.headers.get("node-time"));
+  }
+  assert.deepEqual(told, [null, String(clock.wallMs())]);
+});
+
 Deno.test("Gateway doesn't cancel a job if the Arrive-By passes while it admits the request (http.AB2)", async () => {
   const { ask, clock } = setup({ routed: () => clock.advance(10) });
   const { id } = (await ask("POST /job", { body: { name: "mail" } })).json;

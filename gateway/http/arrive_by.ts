@@ -13,14 +13,24 @@ import type { Clock } from "../../runtime/clock.ts";
 import { invalid, Problem } from "./problem.ts";
 import type { Route } from "./route.ts";
 
+/** Clients allow a request two minutes. */
+const AHEAD_MS_MAX = 150_000;
+
 const INVALID = invalid([{
   path: "Arrive-By",
   message: "must be whole milliseconds since 1970, by the clock in the Node-Time of /readyz",
 }]);
 
 /** For every answer of `/readyz`: the node's clock, in ms since 1970. */
-export function nodeTimeHeader(clock: Clock): Record<string, string> {
+export function nodeTimeHeader(clock: Clock): Record<"node-time", string> {
   return { "node-time": String(Math.floor(clock.wallMs())) };
+}
+
+/** Tells the node's clock to a client whose deadline shows that its own is ahead. No refusal would. */
+export function tellTimeIfAhead(headers: Headers, response: Response, clock: Clock): void {
+  const deadline = headers.get("arrive-by");
+  if (deadline === null || Number(deadline) - clock.wallMs() <= AHEAD_MS_MAX) return;
+  response.headers.set("node-time", nodeTimeHeader(clock)["node-time"]);
 }
 
 /** The route, which looks at the deadline once more (http.AB2). The time of an upload doesn't count against it. */

@@ -20,7 +20,7 @@ import { isWork } from "../auth/access_requirements.ts";
 import { admitControl, exemptionOf } from "../auth/control_requests.ts";
 import { DeniedCaller, type Guard } from "../auth/guard.ts";
 import { isWriteOnly, writeOnlyResponse } from "../auth/write_only_response.ts";
-import { unlessLate } from "./arrive_by.ts";
+import { tellTimeIfAhead, unlessLate } from "./arrive_by.ts";
 import type { Deadlines } from "./deadlines.ts";
 import { LateAnswer, lateResponse } from "./late_answer.ts";
 import { Problem, problemResponse } from "./problem.ts";
@@ -111,6 +111,7 @@ function handler(route: Route, options: MountOptions): (context: Context) => Pro
   ): Response => {
     const problem = answer instanceof Problem ? answer : undefined;
     const response = answer instanceof Problem ? problemResponse(answer, context.req.path) : answer;
+    if (route.method === "POST") tellTimeIfAhead(context.req.raw.headers, response, options.clock);
     if (audit !== undefined) auditRequest(audit, route, { context, principal, response, problem });
     return response;
   };

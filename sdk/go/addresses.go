@@ -1,6 +1,7 @@
 package orrery
 
 import (
+	"bufio"
 	"bytes"
 	"context"
 	"errors"
@@ -22,6 +23,8 @@ const (
 	silentAfter = 4 * time.Second
 	// A link counts as slow for so long after a write has come too late.
 	slowLinkFor = time.Minute
+	// A node's clock is read again after so long, because clocks drift, and ours stands still in a suspension.
+	readingAgeMax = time.Minute
 )
 
 var (
@@ -29,6 +32,8 @@ var (
 	errNodeNotReady = errors.New("the node isn't ready, so it was left")
 	// It says itself that it isn't ready, and isn't just finishing its requests before it stops.
 	errNodeUnwell = errors.New("the node isn't ready and hasn't answered, so it was left")
+	// It answers without a sign of a node.
+	errNodeDoubtful = errors.New("the address shows no node, so it was left")
 
 	// A comma that no scheme follows may be part of a path or a password.
 	nextAddress = regexp.MustCompile(`(?i),\s*https?://`)
@@ -45,6 +50,9 @@ var (
 // A write is given up only after its Arrive-By, so that it does nothing if the network delivers it
 // after its repetition. A write that came too late for that shows a slow link, and the next ones get
 // twice the time that it took.
+//
+// An address whose check shows no node is used only while no other's does: it may be a proxy that
+// doesn't pass the route on.
 type addresses struct {
 	http    *http.Client
 	targets []*target
@@ -67,9 +75,9 @@ type target struct {
 	open     map[*nodeVisit]struct{}
 	checking chan struct{} // closed when the check that is under way has ended
 	checked  time.Time
-	wasAsked bool   // it has answered a check, or one has ended, since a failure has led to it
-	aheadMs  *int64 // how far its clock is ahead of ours, at least; nil if it hasn't told
-	store    string // its Node-Store, which all nodes of one store share
+	asked    time.Time // when it last answered a check, or one ended; zero if a failure has led to it since
+	clock    *nodeTime // nil if it hasn't told
+	store    string    // its Node-Store, which all nodes of one store share
 }
 
 // nodeVisit is a request under way, and then the body of its response.
@@ -131,9 +139,10 @@ func newAddresses(urls []*url.URL, client *http.Client) *addresses {
 }
 
 // choose waits for a node's first check, so that no request is lost at a node that was silent before.
+// It also waits for a new reading of its clock.
 func (a *addresses) choose(ctx context.Context) {
 	a.mu.Lock()
-	wasAsked := a.current.wasAsked
+	wasAsked := ageOf(a.current.asked) <= readingAgeMax
 	a.mu.Unlock()
 	a.stores.askIfDue(context.Background(), slog.Default())
 	if !wasAsked {
@@ -147,6 +156,9 @@ func (a *addresses) open(ctx context.Context, req request, send func(context.Con
 	v := a.begin(ctx, req)
 	req.arriveBy = v.arriveBy
 	res, err := send(v.ctx, v.target.url, req)
+	if err == nil {
+		err = v.rejectForeign(req, res)
+	}
 	if err != nil {
 		err = v.fail(err)
 		v.giveUp(nil)
@@ -158,6 +170,38 @@ func (a *addresses) open(ctx context.Context, req request, send func(context.Con
 	v.ReadCloser, res.Body = res.Body, v
 	v.isEndless = req.isStream && req.method == http.MethodGet
 	return res, nil
+}
+
+// rejectForeign returns an error for a page in place of a stream, and for a refusal that isn't a node's
+// if the check of its address leaves that.
+func (v *nodeVisit) rejectForeign(req request, res *http.Response) error {
+	a, status := v.addresses, res.StatusCode
+	isForeign := req.isStream && status == http.StatusOK && !isEventStream(res)
+	if isForeignRefusal(status, nil) {
+		begun := bufio.NewReader(res.Body)
+		start, _ := begun.Peek(begun.Size())
+		res.Body = struct {
+			io.Reader
+			io.Closer
+		}{begun, res.Body}
+		if isForeignRefusal(status, start) {
+			if a.isInUse(v.target) {
+				a.check(v.ctx)
+			}
+			isForeign = !a.isInUse(v.target)
+		}
+	}
+	if !isForeign {
+		return nil
+	}
+	res.Body.Close()
+	return noNodeError(status)
+}
+
+func (a *addresses) isInUse(t *target) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.current == t
 }
 
 // isToBeSentAgain takes the answer to a request. It returns true for a write that only its deadline
@@ -226,10 +270,10 @@ func (a *addresses) begin(ctx context.Context, req request) *nodeVisit {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	v := &nodeVisit{addresses: a, target: a.current, isStream: req.isStream, began: time.Now()}
-	if aheadMs := v.target.aheadMs; aheadMs != nil && req.method != http.MethodGet && !req.isStream {
+	if clock := v.target.clock; clock != nil && req.method != http.MethodGet && !req.isStream {
 		v.allowed = a.allowed()
 		v.deadline = time.Now().Add(v.allowed)
-		v.arriveBy = strconv.FormatInt(v.deadline.UnixMilli()+*aheadMs, 10)
+		v.arriveBy = strconv.FormatInt(clock.msAt(v.deadline), 10)
 	}
 	v.ctx, v.giveUp = context.WithCancelCause(ctx)
 	v.target.open[v] = struct{}{}
@@ -276,7 +320,7 @@ func (a *addresses) beginCheck(t *target) <-chan struct{} {
 				a.leave(t, ready, why)
 			}
 			defer close(t.checking)
-			t.checking, t.checked, t.wasAsked = nil, time.Now(), true
+			t.checking, t.checked, t.asked = nil, time.Now(), time.Now()
 			a.mu.Unlock()
 			a.noteStore()
 		}()
@@ -298,37 +342,39 @@ func (a *addresses) compare(t *target) (*target, error) {
 	if why == nil {
 		return nil, nil
 	}
-	ready := a.firstReady(ctx, t)
+	ready, isNode := a.firstReady(ctx, t)
 	select {
 	case why = <-own: // A late answer counts too: this process may have been stopped meanwhile.
 	default:
 	}
-	if why == nil {
+	if why == nil || why == errNodeDoubtful && !isNode {
 		return nil, nil
 	}
 	return ready, why
 }
 
-// firstReady asks the other nodes. It returns nil if none is ready.
-func (a *addresses) firstReady(ctx context.Context, except *target) *target {
+// firstReady asks the other nodes. If none is ready, it returns a doubtful address or nil, and false.
+func (a *addresses) firstReady(ctx context.Context, except *target) (doubtful *target, isNode bool) {
 	ctx, cancel := context.WithTimeout(ctx, silentAfter)
 	defer cancel()
-	answers := make(chan *target, len(a.targets))
-	for _, other := range a.targets {
-		go func() {
-			if other != except && a.ask(ctx, other) == nil {
-				answers <- other
-			} else {
-				answers <- nil
-			}
-		}()
+	type answer struct {
+		from *target
+		err  error
 	}
-	for range a.targets {
-		if ready := <-answers; ready != nil {
-			return ready
+	answers := make(chan answer, len(a.targets))
+	for _, other := range a.targets {
+		if other != except {
+			go func() { answers <- answer{other, a.ask(ctx, other)} }()
 		}
 	}
-	return nil
+	for range len(a.targets) - 1 {
+		if one := <-answers; one.err == nil {
+			return one.from, true
+		} else if one.err == errNodeDoubtful && doubtful == nil {
+			doubtful = one.from
+		}
+	}
+	return doubtful, false
 }
 
 // ask returns nil if the node is ready.
@@ -338,10 +384,20 @@ func (a *addresses) ask(ctx context.Context, t *target) error {
 		if err != nil {
 			continue
 		}
-		a.noteAnswer(t, res.Header)
+		clock, store := nodeTimeOf(res.Header), res.Header.Get("Node-Store")
+		hasAPI, isUp := res.Header.Get("Node-Api") != "none", res.StatusCode < http.StatusInternalServerError
+		isDoubtful := isUp && clock == nil && store == "" && !bytes.Contains(body, []byte(`"ready":`))
+		a.mu.Lock()
+		t.clock, t.store = clock, store
+		if hasAPI && !isDoubtful { // otherwise calls wait for the end of its check
+			t.asked = time.Now()
+		}
+		a.mu.Unlock()
 		switch {
-		case res.StatusCode < http.StatusInternalServerError && hasAPI(res.Header):
-			return nil // A refusal is that of a proxy which doesn't pass the route on.
+		case hasAPI && isDoubtful:
+			return errNodeDoubtful
+		case hasAPI && isUp:
+			return nil
 		case bytes.Contains(body, []byte(`"reasons"`)) && !bytes.Contains(body, []byte(`"draining"`)):
 			return errNodeUnwell
 		default:
@@ -349,21 +405,6 @@ func (a *addresses) ask(ctx context.Context, t *target) error {
 		}
 	}
 	return errNodeSilent
-}
-
-func hasAPI(header http.Header) bool { return header.Get("Node-Api") != "none" }
-
-func (a *addresses) noteAnswer(t *target, header http.Header) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	t.aheadMs, t.store = nil, header.Get("Node-Store")
-	if hasAPI(header) { // otherwise calls wait for the end of its check
-		t.wasAsked = true
-	}
-	if nodeMs, err := strconv.ParseInt(header.Get("Node-Time"), 10, 64); err == nil {
-		aheadMs := nodeMs - time.Now().UnixMilli()
-		t.aheadMs = &aheadMs
-	}
 }
 
 // leave needs a.mu. A node that still answers keeps the requests that aren't streams, unless it is
@@ -419,7 +460,7 @@ func (v *nodeVisit) fail(err error) error {
 	if v.end() && a.current == v.target {
 		if v.isNodeFault() {
 			a.current = a.targets[(v.target.at+1)%len(a.targets)]
-			a.current.wasAsked = false
+			a.current.asked = time.Time{}
 		} else {
 			// Callers with short deadlines would otherwise never find out that the node is silent.
 			a.beginCheckIfDue(v.target)

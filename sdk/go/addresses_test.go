@@ -2,7 +2,13 @@ package orrery
 
 import (
 	"fmt"
+	"io"
+	"net/http"
+	"strconv"
+	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 )
 
 func TestClientReadsItsAddresses(t *testing.T) {
@@ -27,4 +33,32 @@ func TestWorkerTakesTheAddressesOfItsClient(t *testing.T) {
 	equal(t, len(conn.clients), 2)
 	equal(t, conn.clients[1].url.Host, "b")
 	equal(t, conn.clients[1].addresses, nil)
+}
+
+// slowNode has a clock that runs at half the speed, and notes how long each write may take by it.
+type slowNode struct {
+	since     time.Time
+	allowedMs []int64
+}
+
+func (n *slowNode) RoundTrip(r *http.Request) (*http.Response, error) {
+	nowMs, header := 1+time.Since(n.since).Milliseconds()/2, http.Header{}
+	if r.Method == http.MethodGet {
+		header.Set("Node-Time", strconv.FormatInt(nowMs, 10))
+	} else {
+		n.allowedMs = append(n.allowedMs, must(strconv.ParseInt(r.Header.Get("Arrive-By"), 10, 64))-nowMs)
+	}
+	return &http.Response{StatusCode: http.StatusOK, Header: header, Body: io.NopCloser(strings.NewReader(`{"id":"j"}`))}, nil
+}
+
+func TestANodesClockIsReadAgainAfterAMinute(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		node := &slowNode{since: time.Now()}
+		client := must(NewClient(ClientOptions{URL: "http://a,http://b", HTTPClient: &http.Client{Transport: node}}))
+		for range 2 {
+			must(testJob.Submit(t.Context(), client, nil, nil))
+			time.Sleep(2 * time.Minute)
+		}
+		equal(t, fmt.Sprint(node.allowedMs), "[4000 4000]")
+	})
 }

@@ -133,6 +133,7 @@ func newHTTPClient() *http.Client {
 func (c *Client) Do(ctx context.Context, method, path string, body, out any) error {
 	req := request{method: method, path: path}
 	req.repeatable = method == http.MethodGet || method == http.MethodPut || method == http.MethodDelete
+	req.isUnread = out == nil && (method == http.MethodGet || method == http.MethodHead)
 	if body != nil {
 		var err error
 		if req.body, err = encodeValue(body); err != nil {
@@ -155,6 +156,7 @@ type request struct {
 	repeatable     bool        // may be sent again when its outcome is unknown
 	harmfulLate    bool        // as a PUT or DELETE, it could do harm if a node handled it long after its repetition
 	isStream       bool        // it only reads, and may stay open for long
+	isUnread       bool        // it only reads, and its answer needn't be JSON
 	retryAges      []*retryAge // one for each job or flow that it submits
 
 	first   *firstAttempt // nil unless its first attempt was made already
@@ -281,6 +283,15 @@ func (c *Client) sendOnce(ctx context.Context, req request, timeout time.Duratio
 	body, err := readBody(res, req.onFirstLine)
 	if err != nil {
 		return response{}, c.unreachable(err)
+	}
+	if isPage(res.StatusCode, body) && !req.isUnread {
+		if err = noNodeError(res.StatusCode); visit != nil {
+			err = visit.fail(err)
+		}
+		return response{}, c.unreachable(err)
+	}
+	if clock := nodeTimeOf(res.Header); clock != nil {
+		c.arrival.set(clock)
 	}
 	if visit.isToBeSentAgain(res.StatusCode, body) {
 		res.Body.Close()

@@ -27,6 +27,11 @@ type sentAwayError struct{ error }
 
 func (e sentAwayError) Unwrap() error { return e.error }
 
+// foreignError is a refusal that isn't a node's.
+type foreignError struct{ error }
+
+func (e foreignError) Unwrap() error { return e.error }
+
 // rateLimitedError is a 429. Nothing of the request was applied, so its poll has lost no attempts.
 type rateLimitedError struct {
 	error
@@ -227,6 +232,8 @@ func (c *connection) sendTo(ctx context.Context, turn int64, work workRequest, t
 		var problem struct{ Type string }
 		if json.Unmarshal(res.body, &problem) == nil && problem.Type == notReady {
 			err = sentAwayError{err}
+		} else if isForeignRefusal(statusOf(err), res.body) {
+			err = foreignError{err}
 		}
 		return nil, err
 	}

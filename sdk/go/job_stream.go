@@ -11,7 +11,6 @@ import (
 	"iter"
 	"log/slog"
 	"net/http"
-	"strings"
 	"time"
 )
 
@@ -130,7 +129,7 @@ func (r *streamReader) connect(ctx context.Context, path string, each func(*Stre
 		return nil
 	case res.StatusCode != http.StatusOK:
 		return r.refused(res)
-	case !strings.HasPrefix(res.Header.Get("Content-Type"), "text/event-stream"):
+	case !isEventStream(res):
 		return fmt.Errorf("orrery: the response from %s is not the stream of job %s; check the URL, and any proxy", r.client.url.Redacted(), r.jobID)
 	}
 	r.hasConnected = true

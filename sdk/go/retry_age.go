@@ -20,6 +20,10 @@ func (age *retryAge) start(began time.Time) {
 	}
 }
 
+// ageOf never gives too little: the wall clock can be set back, and the monotonic one stands still
+// while the machine is suspended.
+func ageOf(since time.Time) time.Duration { return max(time.Since(since), time.Since(since.Round(0))) }
+
 // retryAgeHeader returns the header for a request with these jobs, or "" if it needs none.
 func retryAgeHeader(retryAges []*retryAge) string {
 	if !slices.ContainsFunc(retryAges, func(age *retryAge) bool { return !age.since.IsZero() }) {
@@ -28,7 +32,7 @@ func retryAgeHeader(retryAges []*retryAge) string {
 	ages := slices.Repeat([]string{"0"}, len(retryAges))
 	for i, age := range retryAges {
 		if !age.since.IsZero() {
-			ages[i] = strconv.Itoa(int(time.Since(age.since)/time.Second) + 1)
+			ages[i] = strconv.Itoa(int(ageOf(age.since)/time.Second) + 1)
 		}
 	}
 	for len(ages) > 1 && ages[len(ages)-1] == ages[len(ages)-2] { // the last number holds for the rest

@@ -3,12 +3,18 @@ package orrery
 import (
 	"bufio"
 	"bytes"
+	"net/http"
+	"strings"
 )
 
 // serverEvent is a server-sent event of a node, whose data is one line of JSON.
 type serverEvent struct {
 	id, name string
 	data     []byte
+}
+
+func isEventStream(res *http.Response) bool {
+	return strings.HasPrefix(res.Header.Get("Content-Type"), "text/event-stream")
 }
 
 // readServerEvent returns the next event. Of one that was cut off, it returns only the error.

@@ -230,9 +230,14 @@ func (w *Worker) advance(from, to workerState) bool {
 }
 
 func (w *Worker) announce(ctx context.Context) error {
+	foreign := 0 // refusals in a row that aren't a node's, and so say nothing about the other addresses
 	for failures := 1; w.advance(workerStarting, workerStarting); failures++ {
 		_, err := w.exchange(ctx, workRequest{}, requestTimeout)
-		if err == nil || !isTransient(err) {
+		if refusal, ok := errors.AsType[foreignError](err); ok && !isTransient(err) {
+			if foreign++; foreign == len(w.connection.clients) {
+				return refusal.error
+			}
+		} else if foreign = 0; err == nil || !isTransient(err) {
 			return err
 		}
 		if failures < len(w.connection.clients) {

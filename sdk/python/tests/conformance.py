@@ -13,6 +13,7 @@ from collections.abc import Awaitable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import asdict
 from datetime import UTC, datetime, timedelta
+from pathlib import Path
 from typing import Any
 
 import orrery
@@ -517,6 +518,8 @@ async def outcome_of(client: orrery.Client | orrery.AsyncClient, call: dict[str,
 
 
 async def serve_calls(settings: dict[str, Any]) -> None:
+    if clock_file := settings.get("clockFile"):
+        time.time = lambda: (time.time_ns() / 1e6 + int(Path(clock_file).read_text())) / 1_000
     kind = orrery.AsyncClient if settings.get("async") else orrery.Client
     client = kind(settings.get("urls", settings["url"]), settings["key"])
     for line in sys.stdin.buffer:

@@ -24,7 +24,10 @@ export function onAbort(signal: AbortSignal | undefined, aborted: () => void): (
 }
 
 /** Waits for `work`, which never rejects. Rejects with the signal's reason when that aborts first. */
-export function unlessAborted(work: Promise<void>, signal: AbortSignal | undefined): Promise<void> {
+export function unlessAborted<Value>(
+  work: Promise<Value>,
+  signal: AbortSignal | undefined,
+): Promise<Value> {
   return new Promise((resolve, reject) => {
     signal?.throwIfAborted();
     const unwatch = onAbort(signal, () => reject(signal?.reason));

@@ -12,11 +12,14 @@
  * client.N4. A write that came too late for that shows a slow link, and the next ones get twice the time that it took.
  * client.N5. The stores of all addresses are compared beside the calls, which never wait for that. An address is asked
  * again, after growing pauses, until it has answered once.
+ * client.N6. An address whose check shows no node is used only while no other's does: it may be a proxy that doesn't pass
+ * the route on. client.N7. Deadlines count on the monotonic clock, from a reading of the node's that is under a minute old.
  *
  * Not here: whether a call is repeated at the next node (requester.ts).
  * @module
  */
 import { withoutPassword } from "./failures.ts";
+import { steadyMs } from "./steady_clock.ts";
 import { storeComparison } from "./stores.ts";
 import type { Exchange } from "./transport.ts";
 
@@ -28,6 +31,8 @@ const SILENT_MS = 4_000;
 export const ANSWER_MS_MAX = 30_000;
 /** A link counts as slow for so long after a write has come too late, ms. */
 const SLOW_LINK_MS = 60_000;
+/** A node's clock is read again after so long, because clocks drift, and ours stands still in a suspension, ms. */
+const READING_MS_MAX = 60_000;
 /** The comparison of the stores ends when the client has been idle for so long, so that its process can end, ms. */
 const IDLE_MS = 200;
 
@@ -49,21 +54,21 @@ interface OpenRequest {
 export interface Deadline {
   /** The value of `Arrive-By`. */
   readonly header: string;
-  /** As `Date.now()`. */
+  /** As `performance.now()`. */
   readonly sentMs: number;
   readonly allowedMs: number;
 }
 
 interface Target {
   readonly url: string;
-  /** With the time at which each was sent, as `Date.now()`. */
+  /** With the time at which each was sent, as `performance.now()`. */
   readonly open: Map<OpenRequest, number>;
   checking?: Promise<void> | undefined;
-  /** As `Date.now()`. */
+  /** As `performance.now()`. */
   checkedMs?: number;
-  /** It has answered a check, or one has ended, since a failure has led to it. */
-  wasAsked?: boolean;
-  /** How far its clock is ahead of ours, at least, ms; undefined: it hasn't told. */
+  /** When it last answered a check, or one ended, as `steadyMs()`; undefined: a failure has led to it since. */
+  askedMs?: number | undefined;
+  /** How far its clock is ahead of `performance.now()`, at least, ms; undefined: it hasn't told. */
   aheadMs?: number | undefined;
   /** Its `Node-Store`, which all nodes of one store share. */
   store?: string | null;
@@ -112,22 +117,26 @@ export class Addresses {
     return this.#current.url;
   }
 
-  /** A node's first check, until it has ended. Calls wait for it, so that none is lost at a node that was silent before. */
+  /**
+   * A node's first check, until it has ended. Calls wait for it, so that none is lost at a node that was silent before.
+   * They also wait for a new reading of its clock (client.N7).
+   */
   choosing(): Promise<void> | undefined {
-    return this.#current.wasAsked ? undefined : this.check();
+    const { askedMs = -Infinity } = this.#current;
+    return steadyMs() - askedMs > READING_MS_MAX ? this.check() : undefined;
   }
 
   /** That of a write which is sent now to the node in use (client.N3). */
   deadline(): Deadline | undefined {
     const { aheadMs } = this.#current;
     if (aheadMs === undefined) return;
-    const [sentMs, allowedMs] = [Date.now(), this.#allowedMs];
-    return { header: String(sentMs + aheadMs + allowedMs), sentMs, allowedMs };
+    const [sentMs, allowedMs] = [performance.now(), this.#allowedMs];
+    return { header: String(Math.floor(sentMs + aheadMs + allowedMs)), sentMs, allowedMs };
   }
 
   /** Notes that a write may have missed its deadline. True if a repetition has more time than it had (client.N4). */
   allowMoreThan(missed: Deadline): boolean {
-    const nowMs = Date.now();
+    const nowMs = performance.now();
     const neededMs = Math.min(2 * (nowMs - missed.sentMs), ANSWER_MS_MAX);
     if (neededMs <= missed.allowedMs) return false;
     const allowedMs = Math.max(neededMs, this.#allowedMs);
@@ -136,10 +145,10 @@ export class Addresses {
   }
 
   get #allowedMs(): number {
-    return Date.now() < this.#slowLink.untilMs ? this.#slowLink.allowedMs : SILENT_MS;
+    return performance.now() < this.#slowLink.untilMs ? this.#slowLink.allowedMs : SILENT_MS;
   }
 
-  /** Tells whether the client has gone on at a node of another store since `ms`, as `Date.now()`. */
+  /** Tells whether the client has gone on at a node of another store since `ms`, as `steadyMs()`. */
   hasChangedStoreSince(ms: number): boolean {
     this.#noteStore();
     return this.#storeChangedMs >= ms;
@@ -151,10 +160,16 @@ export class Addresses {
     this.#compareStores();
     return target.checking ??= this.#compare(target).finally(() => {
       target.checking = undefined;
-      target.checkedMs = Date.now();
-      target.wasAsked = true;
+      target.checkedMs = performance.now();
+      target.askedMs = steadyMs();
       this.#noteStore();
     });
+  }
+
+  /** After a refusal that isn't a node's: checks its address, and tells whether that is left for another (client.N6). */
+  async leaves(url: string): Promise<boolean> {
+    if (url === this.url) await this.check();
+    return url !== this.url;
   }
 
   /** See client.N5. */
@@ -182,7 +197,7 @@ export class Addresses {
     const before = this.#known ?? this.#targets.find((one) => one.store && one.store !== store);
     this.#known = { url, store };
     if (before === undefined || before.store === store) return;
-    this.#storeChangedMs = Date.now();
+    this.#storeChangedMs = steadyMs();
     console.warn(withoutPassword(
       `orrery: the client goes on at ${url}, which has another store than ${before.url} had, ` +
         "and so other jobs. Give only the addresses of one cluster",
@@ -195,10 +210,12 @@ export class Addresses {
     const { url, open } = target;
     if (!this.areSeveral) return { url, end() {} };
     const checkIfDue = () => {
-      if (Math.abs(Date.now() - (target.checkedMs ?? 0)) >= CHECK_AFTER_MS) void this.check(target);
+      if (performance.now() - (target.checkedMs ?? -Infinity) >= CHECK_AFTER_MS) {
+        void this.check(target);
+      }
     };
     const timer = setInterval(checkIfDue, CHECK_AFTER_MS);
-    open.set(request, Date.now());
+    open.set(request, performance.now());
     this.#wasUsed = true;
     this.#compareStores();
     return {
@@ -206,14 +223,18 @@ export class Addresses {
       end: (how) => {
         clearInterval(timer);
         if (!open.delete(request) || target !== this.#current) return;
-        if (how === "failed") {
-          this.#current = this.#others(target)[0]!;
-          this.#current.wasAsked = false;
-        }
+        if (how === "failed") this.failedAt(url);
         // Callers with short time limits would otherwise never find out that the node is silent.
         if (how === "abandoned") checkIfDue();
       },
     };
+  }
+
+  /** Goes on at the next address, if `url` is still in use. */
+  failedAt(url: string): void {
+    if (!this.areSeveral || url !== this.url) return;
+    this.#current = this.#others(this.#current)[0]!;
+    this.#current.askedMs = undefined;
   }
 
   /** In the order of the list, from behind `target`. */
@@ -232,18 +253,23 @@ export class Addresses {
       });
     // It has said itself that it isn't ready, and isn't just finishing its requests before it stops.
     let isUnwell = false;
-    // Any other refusal is that of a proxy which doesn't pass the route on.
+    // Those that have answered without a sign of a node (client.N6).
+    const doubtful: Target[] = [];
     const askOnce = async (one: Target) => {
       const exchange = this.#askReady(one.url);
       cleanUps?.push(() => exchange.abort(new Error("the check has ended")));
       const { status, headers, text } = await exchange.response;
       const nodeMs = Number(headers.get("node-time"));
-      one.aheadMs = nodeMs > 0 ? nodeMs - Date.now() : undefined;
+      one.aheadMs = nodeMs > 0 ? nodeMs - performance.now() : undefined;
       one.store = headers.get("node-store");
       if (one === target) isUnwell = text.includes('"reasons"') && !text.includes('"draining"');
-      // Calls wait for the end of its check, because they wouldn't be repeated after its 404.
+      // Calls wait for the end of such a check, because they wouldn't be repeated after its 404.
       if (headers.get("node-api") === "none") return false;
-      one.wasAsked = true;
+      if (status < 500 && !(nodeMs || one.store || text.includes('"ready":'))) {
+        doubtful.push(one);
+        return false;
+      }
+      one.askedMs = steadyMs();
       return status < 500;
     };
     // The first try may meet an idle connection that was closed.
@@ -255,16 +281,17 @@ export class Addresses {
       // A late answer counts too: this process may have been too busy to read it.
       let isReady: boolean | undefined;
       if (await within(ask(target).then((answer) => isReady = answer))) return;
-      const ready = await within(Promise.any(askOthers()));
+      const ready = await within(Promise.any(askOthers())) ??
+        (!doubtful.includes(target) && doubtful[0]);
       if (!ready || isReady) return;
       if (this.#current === target) this.#current = ready;
       const why = `the node ${isReady === false ? "isn't ready" : "is silent"}, so it was left`;
       for (const [request, openedMs] of target.open) {
-        const hangs = Date.now() - openedMs >= (request.deadline?.allowedMs ?? SILENT_MS);
+        const hangs = performance.now() - openedMs >= (request.deadline?.allowedMs ?? SILENT_MS);
         if (isReady === false && !request.isStream && !(isUnwell && hangs)) continue; // (client.N2)
         const giveUp = () => target.open.delete(request) && request.giveUp(new Error(why));
         const { sentMs = 0, allowedMs = 0 } = request.deadline ?? {};
-        const leftMs = sentMs + allowedMs - Date.now();
+        const leftMs = sentMs + allowedMs - performance.now();
         if (leftMs > 0) setTimeout(giveUp, Math.min(leftMs, allowedMs)); // (client.N3)
         else giveUp();
       }

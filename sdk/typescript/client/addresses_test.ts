@@ -16,6 +16,22 @@ function setup(atA: (path: string) => Response, url = ["http://a", "http://b"]) 
   return { asked, client: createClient({ url, fetch: answer, wait: () => Promise.resolve() }) };
 }
 
+/** Replaces the wall clock and the monotonic one. */
+function fakeClocks() {
+  const real = [Date.now, performance.now] as const;
+  const clocks = {
+    wallMs: Date.now(),
+    monotonicMs: Math.ceil(performance.now()),
+    pass(ms: number) {
+      clocks.wallMs += ms;
+      clocks.monotonicMs += ms;
+    },
+    [Symbol.dispose]: () => void ([Date.now, performance.now] = real),
+  };
+  [Date.now, performance.now] = [() => clocks.wallMs, () => clocks.monotonicMs];
+  return clocks;
+}
+
 function broken(path: string): Response {
   if (path === "/readyz") return Response.json({});
   throw new TypeError("connection reset");
@@ -81,29 +97,63 @@ Deno.test("a list leaves a node that refuses its jobs one by one, and is no long
 });
 
 Deno.test("a write that came too late is sent again within its attempt, and slow links have more time for a minute (client.N4)", async () => {
-  const { now } = Date;
-  let nowMs = now();
+  using clocks = fakeClocks();
   let uploadMs = 7_000;
   const allowed: number[] = [];
   const answer: typeof fetch = async (input, init) => {
     if (String(input).endsWith("/readyz")) {
-      return Response.json({}, { headers: { "node-time": String(nowMs) } });
+      return Response.json({}, { headers: { "node-time": String(clocks.monotonicMs) } });
     }
     await new Promise((resolve) => setTimeout(resolve)); // A check that is under way ends first.
-    allowed.push(Number(new Headers(init?.headers).get("arrive-by")) - nowMs);
-    nowMs += uploadMs;
+    allowed.push(Number(new Headers(init?.headers).get("arrive-by")) - clocks.monotonicMs);
+    clocks.pass(uploadMs);
     if (uploadMs <= allowed.at(-1)!) return Response.json({ id: "j" });
     return Response.json({ type: "urn:orrery:problem:late-request", status: 503 }, { status: 503 });
   };
-  Date.now = () => nowMs;
-  try {
-    const client = createClient({ url: ["http://a", "http://b"], fetch: answer, attempts: 1 });
-    for (uploadMs of [7_000, 7_000, 60_000, 1]) {
-      await client.submit("n", 1).catch(({ kind }) => assert.equal(kind, "late-request"));
-    }
-    assert.deepEqual(allowed, [4_000, 14_000, 14_000, 14_000, 30_000, 4_000]);
-  } finally {
-    Date.now = now;
+  const client = createClient({ url: ["http://a", "http://b"], fetch: answer, attempts: 1 });
+  for (uploadMs of [7_000, 7_000, 60_000, 1]) {
+    await client.submit("n", 1).catch(({ kind }) => assert.equal(kind, "late-request"));
+  }
+  assert.deepEqual(allowed, [4_000, 14_000, 14_000, 14_000, 30_000, 4_000]);
+});
+
+Deno.test("deadlines follow the node's clock after a suspension, and after ours has drifted (client.N7)", async () => {
+  for (const url of [["http://a"], ["http://a", "http://b"]]) {
+    using clocks = fakeClocks();
+    let nodeMs = clocks.wallMs;
+    const allowed: number[] = [];
+    const answer: typeof fetch = async (input, init) => {
+      await undefined;
+      const headers = { "node-time": String(nodeMs) };
+      if (String(input).endsWith("/readyz")) return Response.json({}, { headers });
+      allowed.push(Number(new Headers(init?.headers).get("arrive-by")) - nodeMs);
+      const late = { type: "urn:orrery:problem:late-request", status: 503, nodeTime: nodeMs };
+      if (allowed.at(-1)! < 0) return Response.json(late, { status: 503 });
+      return Response.json({ id: "j" }, allowed.at(-1)! > 150_000 ? { headers } : {});
+    };
+    const client = createClient({ url, fetch: answer, attempts: 1 });
+    await client.submit("n", 1);
+    clocks.wallMs += 600_000;
+    nodeMs += 600_000;
+    await client.submit("n", 1);
+    clocks.pass(3_600_000);
+    nodeMs += 3_540_000;
+    for (const n of [1, 2]) await client.submit("n", n);
+    const wanted = url.length > 1 ? [4, 4, 4, 4] : [120, -480, 120, 180, 120];
+    assert.deepEqual(allowed, wanted.map((seconds) => 1_000 * seconds));
+  }
+});
+
+Deno.test("any call goes on if no address of a host's name could be reached, but not if a connection broke", async () => {
+  const error = (code: string, syscall: string) => Object.assign(new Error(), { code, syscall });
+  const all = [error("ENETUNREACH", "connect"), error("EHOSTUNREACH", "connect")];
+  for (const cause of [new AggregateError(all), error("EHOSTUNREACH", "read")]) {
+    const { client } = setup((path) => {
+      if (path === "/readyz") return Response.json({});
+      throw new TypeError("fetch failed", { cause });
+    });
+    const isDone = await client.job("j").cancel().then(() => true, () => false);
+    assert.equal(isDone, cause instanceof AggregateError);
   }
 });
 
@@ -145,7 +195,9 @@ Deno.test("a client asks the other addresses once, and gives that up when it is 
   const givenUp = Promise.withResolvers<void>();
   let asked = 0;
   const answer: typeof fetch = (input, init) => {
-    if (new URL(String(input)).hostname === "a") return Promise.resolve(Response.json({}));
+    if (new URL(String(input)).hostname === "a") {
+      return Promise.resolve(Response.json({ ready: true }));
+    }
     asked++;
     init?.signal?.addEventListener("abort", () => givenUp.resolve());
     return new Promise(() => {});

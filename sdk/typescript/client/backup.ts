@@ -2,7 +2,7 @@
  * Backup: downloads a node's embedded store.
  * @module
  */
-import { problemOf, RefusedError, UnreachableError, UnsendableError } from "./failures.ts";
+import { noNode, problemOf, RefusedError, UnreachableError, UnsendableError } from "./failures.ts";
 import type { Requester } from "./requester.ts";
 
 /** A backup on its way. Read or cancel it: a node makes one at a time. */
@@ -27,8 +27,5 @@ export async function openBackup(
   const time = response.headers.get("backup-time");
   if (time !== null && response.body !== null) return { time, content: response.body };
   await response.body?.cancel();
-  throw new UnreachableError(
-    requester.url,
-    new Error("the server at that address is not an Orrery node"),
-  );
+  throw new UnreachableError(requester.url, noNode(response.status));
 }

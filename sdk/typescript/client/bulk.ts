@@ -22,6 +22,7 @@ import {
   unknownOutcome,
 } from "./failures.ts";
 import type { ApiAnswer, Requester } from "./requester.ts";
+import { steadyMs } from "./steady_clock.ts";
 
 /** Jobs of one request: a few full commits of the node. */
 export const CHUNK_JOBS_MAX = 1_000;
@@ -111,9 +112,9 @@ async function submitChunk(
     fate: undefined,
   }));
   let open = all;
-  const sinceMs = Date.now();
+  const sinceMs = steadyMs();
   for (let attempt = 1; open.length > 0; attempt++) {
-    const beganMs = Date.now();
+    const beganMs = steadyMs();
     let answer: ApiAnswer<BulkAnswer>;
     try {
       const text = `[${open.map(({ text }) => text).join()}]`;

@@ -8,6 +8,7 @@
  */
 import { isJobId, timeOfJobId } from "./job_ids.ts";
 import { RetryAge } from "./retry_age.ts";
+import { steadyMs } from "./steady_clock.ts";
 
 const KEY = /^orrery-(job|new)-(.*)$/;
 const SIGNAL_KEY = /^orrery-(signal|unsent)-(.*)$/;
@@ -56,8 +57,8 @@ export function ageOfGivenId(id: string | undefined): RetryAge {
 
 function ageOf(id: string): RetryAge {
   const retryAge = new RetryAge();
-  const madeMs = timeOfJobId(id);
+  const ageMs = Date.now() - timeOfJobId(id);
   // An id from the future is of another clock, and may have any age.
-  retryAge.start(madeMs > Date.now() + CLOCK_SLACK_MS ? 0 : madeMs);
+  retryAge.start(ageMs < -CLOCK_SLACK_MS ? 0 : steadyMs() - ageMs);
   return retryAge;
 }

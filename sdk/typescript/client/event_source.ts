@@ -11,6 +11,7 @@ import { onAbort } from "./aborts.ts";
 import { createParser } from "./deps.ts";
 import {
   isTransient,
+  noNode,
   problemOf,
   RefusedError,
   UnreachableError,
@@ -102,19 +103,26 @@ export async function* openEvents(
     });
     // 204 says that there is nothing more to follow.
     if (!response.ok || response.status === 204) {
-      throw new RefusedError(problemOf(response, await response.text()));
+      const problem = problemOf(response, await response.text());
+      const isLeft = !response.ok && await requester.isLeft(visit.url, problem, signal);
+      throw isLeft ? noNode(response.status) : new RefusedError(problem);
     }
     if (response.body === null) return;
     reader = response.body.getReader();
+    let isStream = response.headers.get("content-type")?.startsWith("text/event-stream");
     const parser = new EventParser((json) => isVerbatim ? { json } : requester.read(json, bigint));
     for (;;) {
       throwIfAborted();
       const { done, value } = await reader.read();
-      if (done) return throwIfAborted();
+      if (done) break;
       clearTimeout(timer);
       timer = setTimeout(hush, SILENCE_MS_MAX);
-      yield* parser.push(value);
+      const events = parser.push(value);
+      isStream ||= events.length > 0;
+      yield* events;
     }
+    throwIfAborted();
+    if (!isStream) throw noNode(response.status);
   } catch (error) {
     const isOwn = error instanceof UnsendableError || error instanceof RefusedError;
     visit.end(isOwn || signal?.aborted ? "abandoned" : "failed");

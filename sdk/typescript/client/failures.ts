@@ -161,6 +161,19 @@ export function problemOf(response: ResponseHead, text: string): ProblemDocument
   };
 }
 
+/** Tells whether a refusal that wouldn't be repeated isn't a node's. It may be that of a proxy in front of one. */
+export function isForeign({ type, status }: ProblemDocument): boolean {
+  return !type.startsWith("urn:orrery:") && !(status >= 500) && status !== 429;
+}
+
+/**
+ * The cause of a failure at an address that answers, but isn't a node. A proxy may have put that answer in place of a
+ * node's, so the outcome is unknown.
+ */
+export function noNode(status: number): Error {
+  return new Error(`the server at that address is not an Orrery node: it answered with ${status}`);
+}
+
 /** What an answer says that is not a node's. The query of a redirect may have a token. */
 export function detailOf(status: number, location: string | null, text: string): string {
   if (status < 300 || status >= 400) return firstChars(text, 200);

@@ -12,6 +12,7 @@
  * client.R5. A request that a node may still handle goes to another node only if the second of the two does nothing.
  * client.R6. A change that may have been accepted isn't repeated at a node of another store.
  * client.R7. With several addresses, a request with an order key is sent only when the earlier ones with that key have ended.
+ * client.R8. A success that isn't JSON, and a refusal that isn't a node's at an address that is left, count as no answer.
  *
  * Source: RFC 9110 §9.2.2, §10.2.3; exponential backoff with full jitter.
  * @module
@@ -29,7 +30,9 @@ import {
 import { Arrival } from "./arrival.ts";
 import { type RetryAge, retryAgeHeader, wasNotSent } from "./retry_age.ts";
 import {
+  isForeign,
   isOutcomeUnknown,
+  noNode,
   type ProblemDocument,
   problemOf,
   RefusedError,
@@ -39,6 +42,7 @@ import {
 } from "./failures.ts";
 import { withGuardedStandIns } from "./hidden_values.ts";
 import { writeJson } from "./json_text.ts";
+import { steadyMs } from "./steady_clock.ts";
 import { outsideTraces } from "./trace_context.ts";
 import {
   type Exchange,
@@ -152,7 +156,7 @@ export type Attempt<Body> =
     readonly jitter?: number;
   };
 
-/** An attempt that was made together with those of other calls; the times are as `Date.now()`. */
+/** An attempt that was made together with those of other calls; the times are as `steadyMs()`. */
 export interface EarlierAttempt<Body> {
   readonly attempt: Attempt<Body>;
   readonly beganMs: number;
@@ -205,7 +209,7 @@ export class Requester {
   /** Tells whether a call that began at `sinceMs` goes on beyond its attempts, after this status or no answer. */
   outlasts(status: number | undefined, sinceMs: number): boolean {
     const { outage = 0 } = this.#options;
-    return outage > 0 && status !== 429 && Date.now() - sinceMs < outage;
+    return outage > 0 && status !== 429 && steadyMs() - sinceMs < outage;
   }
 
   /** The body of the answer to a plain request. Rejects as {@link send} does. */
@@ -243,9 +247,9 @@ export class Requester {
     first?: EarlierAttempt<Body>,
   ): Promise<ApiAnswer<Body>> {
     let doubtful = false;
-    const sinceMs = Date.now();
+    const sinceMs = steadyMs();
     for (let count = 1, earlier = first;; count++, earlier = undefined) {
-      const beganMs = earlier?.beganMs ?? Date.now();
+      const beganMs = earlier?.beganMs ?? steadyMs();
       const attempt = earlier?.attempt ?? await once();
       if (attempt.kind === "answer") {
         return { status: attempt.status, headers: attempt.headers, body: attempt.body, doubtful };
@@ -288,7 +292,7 @@ export class Requester {
       }
       doubtful = isInDoubt;
       const pauseMs = Math.max(afterMs, this.backoffMs(count, attempt.jitter)); // (client.R3)
-      const passedMs = earlier === undefined ? 0 : Date.now() - earlier.endedMs;
+      const passedMs = earlier === undefined ? 0 : steadyMs() - earlier.endedMs;
       await this.wait(Math.max(0, pauseMs - passedMs), request.signal);
     }
   }
@@ -316,11 +320,11 @@ export class Requester {
     if (choosing) await unlessAborted(choosing, signal);
     const { url } = this;
     const deadline = (request.method ?? "GET") === "GET" ? undefined : this.#addresses.deadline();
-    const arriveBy = deadline || request.method !== "POST"
+    const ageS = request.retryAges?.reduce((most, { ageS }) => Math.max(most, ageS), 0) ?? 0;
+    // A node of 0.10.0 tells no time.
+    const arriveBy = deadline || request.method !== "POST" || late && !late.nodeTime
       ? deadline?.header
-      : late
-      ? this.#arrival.after(late, path)
-      : this.#arrival.header(path);
+      : this.#arrival.header(path, ageS);
     const exchange = this.exchange(request, undefined, { deadline, arriveBy });
     const unwatch = onAbort(signal, () => exchange.abort(signal?.reason));
     let response: HttpResponse;
@@ -333,6 +337,8 @@ export class Requester {
       unwatch();
     }
     const { status, headers, text } = response;
+    const nodeMs = arriveBy && Number(headers.get("node-time"));
+    if (nodeMs) this.#arrival.set(nodeMs);
     if (status >= 300) {
       const problem = problemOf(response, text);
       const isLate = problem.type === "urn:orrery:problem:late-request";
@@ -340,11 +346,27 @@ export class Requester {
       const hasMoreTime = deadline && (isLate || status === 502) &&
         this.#addresses.allowMoreThan(deadline);
       if (isLate && hasMoreTime) return await this.#attempt(request);
-      if (isLate && !deadline && !late) return await this.#attempt(request, problem);
+      if (isLate && !deadline && !late) {
+        this.#arrival.set(problem.nodeTime as number | undefined);
+        return await this.#attempt(request, problem);
+      }
+      if (await this.isLeft(url, problem, signal)) {
+        return { kind: "unreachable", url, cause: noNode(status) };
+      }
       return { kind: "refused", problem, afterMs: retryAfterMs(headers) };
     }
-    const body = (text === "" ? null : this.read(text, request.bigint)) as Body;
-    return { kind: "answer", status, headers, body };
+    try {
+      const body = (status === 204 ? null : this.read(text, request.bigint)) as Body;
+      return { kind: "answer", status, headers, body };
+    } catch {
+      this.#addresses.failedAt(url);
+      return { kind: "unreachable", url, cause: noNode(status) };
+    }
+  }
+
+  /** Tells whether a refusal counts as no answer (client.R8). Rejects with the signal's reason. */
+  async isLeft(url: string, problem: ProblemDocument, signal?: AbortSignal): Promise<boolean> {
+    return isForeign(problem) && await unlessAborted(this.#addresses.leaves(url), signal);
   }
 
   /** Sends `request` once, and gives it up without an answer in time. Throws an `UnsendableError`. */

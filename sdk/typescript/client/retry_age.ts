@@ -3,6 +3,7 @@
  * a job which has run and was deleted meanwhile isn't made again.
  * @module
  */
+import { steadyMs } from "./steady_clock.ts";
 
 /** How Node, Deno and Bun say that there was no connection. */
 const NOT_CONNECTED =
@@ -12,7 +13,7 @@ const NOT_CONNECTED =
 export class RetryAge {
   #sinceMs: number | undefined;
 
-  /** The attempt that began at `beganMs`, as `Date.now()`, may have made the job. */
+  /** The attempt that began at `beganMs`, as `steadyMs()`, may have made the job. */
   start(beganMs: number): void {
     this.#sinceMs ??= beganMs;
   }
@@ -20,7 +21,7 @@ export class RetryAge {
   /** Seconds since the first such attempt, rounded up; 0: there was none. */
   get ageS(): number {
     if (this.#sinceMs === undefined) return 0;
-    return Math.max(1, Math.ceil((Date.now() - this.#sinceMs) / 1_000));
+    return Math.max(1, Math.ceil((steadyMs() - this.#sinceMs) / 1_000));
   }
 }
 
@@ -34,10 +35,11 @@ export function retryAgeHeader(retryAges: readonly RetryAge[]): string | undefin
 }
 
 /** Tells whether a request failed with `error` before any of it was sent. */
-export function wasNotSent(error: unknown): boolean {
-  for (let depth = 0; error instanceof Error && depth < 4; depth++, error = error.cause) {
-    const { code, message } = error as Error & { code?: unknown };
-    if (NOT_CONNECTED.test(String(code)) || NOT_CONNECTED.test(message)) return true;
-  }
-  return false;
+export function wasNotSent(error: unknown, depth = 0): boolean {
+  if (!(error instanceof Error) || depth > 4) return false;
+  const { code, syscall, message } = error as Error & { code?: unknown; syscall?: unknown };
+  // One for each address of a host's name.
+  const causes = error instanceof AggregateError && error.errors[0] ? error.errors : [error.cause];
+  return syscall === "connect" || NOT_CONNECTED.test(String(code)) || NOT_CONNECTED.test(message) ||
+    causes.every((one) => wasNotSent(one, depth + 1));
 }

@@ -20,6 +20,7 @@ import { BATCH_CALLS_MAX } from "./call_queue.ts";
 import { newJobId } from "./job_ids.ts";
 import type { Attempt, EarlierAttempt, Requester } from "./requester.ts";
 import { wasNotSent } from "./retry_age.ts";
+import { steadyMs } from "./steady_clock.ts";
 import { activeTraceContext } from "./trace_context.ts";
 
 /** After a batch that stopped early, the next has twice as many jobs as were answered, and at least so many. */
@@ -39,7 +40,7 @@ export interface SerialJob {
 /** One per client. */
 export class SerialBatches {
   readonly #requester: Requester;
-  /** As `Date.now()`. */
+  /** As `steadyMs()`. */
   #aloneUntilMs = 0;
 
   constructor(requester: Requester) {
@@ -57,13 +58,13 @@ export class SerialBatches {
     signal: AbortSignal | undefined,
   ): AsyncGenerator<readonly (FirstAttempt | undefined)[]> {
     for (let from = 0, most = BATCH_CALLS_MAX; from < jobs.length;) {
-      const beganMs = Date.now();
+      const beganMs = steadyMs();
       const batch = fitting(jobs.slice(from, from + most), (at) => mustWait(from + at));
       const isWorthIt = this.#requester.batches && batch.length > 1 &&
         beganMs >= this.#aloneUntilMs;
       const token = newJobId();
       const attempts = isWorthIt ? await this.#send(batch, token, signal) : undefined;
-      const endedMs = Date.now();
+      const endedMs = steadyMs();
       yield attempts?.map((attempt, at) => ({
         attempt,
         beganMs,
@@ -103,7 +104,7 @@ export class SerialBatches {
       if (isAboutEveryCall(status)) return jobs.map(() => attempt);
       if (status === 400) return undefined; // One of its jobs can't be read.
     }
-    this.#aloneUntilMs = Date.now() + UNSUPPORTED_MS;
+    this.#aloneUntilMs = steadyMs() + UNSUPPORTED_MS;
     return undefined;
   }
 }

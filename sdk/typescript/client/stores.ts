@@ -27,8 +27,8 @@ export function storeComparison(
   let dueMs = 0;
   let pauseMs = PAUSE_MS_MIN;
   return (ask) => {
-    if (toAsk.length === 0 || Date.now() < dueMs) return;
-    dueMs = Date.now() + pauseMs;
+    if (toAsk.length === 0 || performance.now() < dueMs) return;
+    dueMs = performance.now() + pauseMs;
     pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX);
     return Promise.all(
       toAsk.splice(0).map(async (url) => {

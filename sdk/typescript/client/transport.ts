@@ -8,6 +8,7 @@
  * Invariants: client.T1. A `fetch` that was passed in, or that has replaced the global one, gets every request.
  * client.T2. No redirect turns a change into a GET, whose answer would look like success.
  * client.T3. No redirect sends a change to another origin with credentials, which a `fetch` that was passed in may add.
+ * client.T4. In Node, only HTTP/1.1 is used. With HTTP/2, a request that is given up leaves its dead connection to the next.
  * @module
  */
 
@@ -45,16 +46,14 @@ export type Transport = (request: HttpRequest) => Exchange;
 
 const REDIRECTS_MAX = 5;
 
-/** Browsers refuse a fetch that is called as somebody's method. */
-const globalFetch: typeof fetch = (input, init) => globalThis.fetch(input, init);
-
 /** Follows only the redirects that keep the method, and returns any other (client.T2). `given`: the user's `fetch`. */
 export async function keepingMethod(
   given: typeof fetch | undefined,
   url: string,
   init: RequestInit & Pick<HttpRequest, "method" | "headers">,
 ): Promise<Response> {
-  const send = given ?? globalFetch;
+  const send = given ?? globalThis.fetch;
+  if (send === globalThis.fetch && nodeDispatcher()) init = { ...init, ...HTTP_1 }; // (client.T4)
   if (init.method === "GET") return await send(url, init);
   const kept = init.method === "POST" ? [307, 308] : [301, 302, 307, 308];
   const headers = { ...init.headers };
@@ -137,6 +136,16 @@ interface Dispatcher {
 }
 
 const DISPATCHER = Symbol.for("undici.globalDispatcher.1");
+/** An option of Node's `fetch`. The dispatcher at {@link DISPATCHER} forces HTTP/1.1 in the same way. */
+const HTTP_1: object = {
+  dispatcher: {
+    dispatch(options: object, handler: never) {
+      const all = globalThis as unknown as Record<symbol, Dispatcher>;
+      const ofFetch = all[Symbol.for("undici.globalDispatcher.2")] ?? all[DISPATCHER]!;
+      return ofFetch.dispatch({ ...options, allowH2: false } as never, handler);
+    },
+  },
+};
 const DECODER = new TextDecoder();
 const STREAM = { stream: true };
 

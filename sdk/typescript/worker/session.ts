@@ -20,7 +20,7 @@ import { REVISION } from "../../../actors/job/attempt/waits.ts";
 import type { Timer } from "../../../runtime/clock.ts";
 import { VERSION } from "../../../runtime/version.ts";
 import { PREVIOUS_RELEASE } from "../../../runtime/version_order.ts";
-import { RefusedError } from "../client/failures.ts";
+import { isForeign, RefusedError } from "../client/failures.ts";
 import { Attempts } from "./attempts.ts";
 import { BegunLists } from "./begun_lists.ts";
 import { stackText } from "../../../handler/attempt/error_report.ts";
@@ -183,7 +183,8 @@ export class Session {
 
   /** Checks the key and the declaration, at the first address that answers. */
   async #introduce(): Promise<void> {
-    for (let left = this.#settings.urls.length; left > 0; left--) {
+    let mayBeNodes = this.#settings.urls.length;
+    for (let left = mayBeNodes; left > 0; left--) {
       try {
         await this.#connection.send("", START_MS).answer;
         this.#isUnchecked = false;
@@ -191,7 +192,8 @@ export class Session {
       } catch (error) {
         const isFinal = error instanceof RefusedError && error.status < 500 &&
           ![408, 409, 429].includes(error.status);
-        if (isFinal) throw error;
+        // A proxy's refusal says nothing about the other addresses.
+        if (isFinal && (!isForeign(error.problem) || --mayBeNodes === 0)) throw error;
         if (left === 1) this.#warn((error as Error).message);
       }
     }

@@ -23,6 +23,10 @@ export interface Seen {
   readonly headers: Readonly<IncomingMessage["headers"]>;
 }
 
+function shift(headers: NodeJS.Dict<string | string[]>, name: string, ms: number): void {
+  if (ms !== 0 && name in headers) headers[name] = String(Number(headers[name]) + ms);
+}
+
 export class Balancer implements AsyncDisposable {
   readonly seen: Seen[] = [];
   /** Returns the status to answer with, instead of asking a node. */
@@ -46,15 +50,19 @@ export class Balancer implements AsyncDisposable {
   streams = false;
   /** True: an interim response, 103 Early Hints, precedes each answer. */
   hints = false;
+  /** Returns a status that replaces the node's, and its body. The node's headers stay. */
+  replacesStatus: () => number | undefined = () => undefined;
+  /** It shifts `Arrive-By` and `Node-Time`, as if the clients' clocks were so far ahead. */
+  clientAheadMs = 0;
   readonly #server = createServer((incoming, outgoing) => {
     this.#serve(incoming, outgoing).catch(() => outgoing.destroy());
   });
 
-  private constructor(private readonly nodes: readonly string[]) {}
+  private constructor(private readonly nodes: readonly string[], private readonly host: string) {}
 
-  static async start(nodes: readonly string[]): Promise<Balancer> {
-    const balancer = new Balancer(nodes);
-    await once(balancer.#server.listen(0, "127.0.0.1"), "listening");
+  static async start(nodes: readonly string[], host = "127.0.0.1"): Promise<Balancer> {
+    const balancer = new Balancer(nodes, host);
+    await once(balancer.#server.listen(0, host), "listening");
     return balancer;
   }
 
@@ -63,7 +71,7 @@ export class Balancer implements AsyncDisposable {
   }
 
   get url(): string {
-    return `http://127.0.0.1:${this.port}`;
+    return `http://${this.host}:${this.port}`;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -75,6 +83,7 @@ export class Balancer implements AsyncDisposable {
   async #serve(incoming: IncomingMessage, outgoing: ServerResponse): Promise<void> {
     const { method = "GET", url: path = "/", headers } = incoming;
     const body = await buffer(incoming);
+    shift(headers, "arrive-by", this.clientAheadMs);
     const seen = { method, path, body: body.toString(), headers };
     const node = this.nodes[this.seen.push(seen) % this.nodes.length];
     if (this.hints) outgoing.writeEarlyHints({ link: "</style.css>; rel=preload" });
@@ -92,6 +101,13 @@ export class Balancer implements AsyncDisposable {
     outgoing.on("close", () => forwarded.destroy());
     const [answer] = await once(forwarded.end(edit?.body ?? body), "response") as [IncomingMessage];
     const { connection: _connection, ...answerHeaders } = answer.headers;
+    shift(answerHeaders, "node-time", -this.clientAheadMs);
+    const replaced = this.replacesStatus();
+    if (replaced !== undefined) {
+      await buffer(answer);
+      delete answerHeaders["content-length"];
+      return void outgoing.writeHead(replaced, answerHeaders).end("{}");
+    }
     if (this.streams || answerHeaders["content-type"]?.includes("event-stream")) {
       answer.on("error", () => outgoing.destroy());
       return void answer.pipe(outgoing.writeHead(answer.statusCode!, answerHeaders));

@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { createClient } from "../../../sdk/typescript/client.ts";
 import { pause } from "../../support/eventually.ts";
 import { Balancer, type Seen } from "./balancer.ts";
-import { type Program, until } from "./program.ts";
+import { type Caller, until } from "./program.ts";
 import { KEYS, say, type Scene } from "./scene.ts";
 import { signalTo, unreadOf } from "./signal_cases.ts";
 
@@ -15,11 +15,11 @@ const HOUR_MS = 3_600_000;
 const SLOW_UPLOAD_MS = 5_000;
 const NEVER = new Promise<void>(() => {});
 
-const isCheck = ({ path }: Seen) => path === "/readyz";
-const callsAt = ({ seen }: Balancer) => seen.filter((request) => !isCheck(request));
+export const isCheck = ({ path }: Seen) => path === "/readyz";
+export const callsAt = ({ seen }: Balancer) => seen.filter((request) => !isCheck(request));
 
 /** The answer of a call that must succeed. */
-export async function ok<Value = string>(client: Program, call: object): Promise<Value> {
+export async function ok<Value = string>(client: Caller, call: object): Promise<Value> {
   const answer = await client.call(call);
   assert.deepEqual(Object.keys(answer), ["ok"], Deno.inspect(answer) + client.errors);
   return answer.ok as Value;
@@ -400,7 +400,7 @@ export const FAILOVER_CASES: Readonly<Record<string, (scene: Scene) => Promise<v
     const client = scene.client({ urls: [gone.url, other.url] });
     // The client then keeps no connection, whose end would leave it in doubt.
     gone.refuses = (request) => isCheck(request) ? 204 : 404;
-    gone.refusalHeaders = { connection: "close" };
+    gone.refusalHeaders = { connection: "close", "node-time": String(Date.now()) };
     await client.call({ call: "get", id: "none" });
     await gone[Symbol.asyncDispose]();
     await ok(client, submission(scene, "unique", { uniqueKey: scene.queue }));

@@ -3,15 +3,31 @@ import { hasRedis } from "../../../tools/redis.ts";
 import { ClusterRig } from "../../support/cluster_rig.ts";
 import { RedisProcess } from "../../support/redis_process.ts";
 import { LONG } from "../../support/test_length.ts";
+import { hasTestNetwork, TestNetwork } from "../../support/test_network.ts";
+import { CLOCK_CASES, CLOCK_STEP_CASES } from "./clock_cases.ts";
 import { FAILOVER_CASES, keepsOrderOfKey, ok, payloads, submission } from "./failover_cases.ts";
 import { commandOf, LANGUAGES } from "./languages.ts";
+import { LINK_CASES, passesVanishedHost } from "./link_cases.ts";
+import { commandLine, NO_NODE_CASES, NO_NODE_LIBRARY_CASES } from "./no_node_cases.ts";
 import { until } from "./program.ts";
 import { Scene } from "./scene.ts";
-import { EndedCases, WITH_KEYS } from "./setting.ts";
+import { EndedCases, WANTED, WITH_KEYS } from "./setting.ts";
 
 const CASES_AT_ONCE = 4;
 /** The promised time, which only the long form checks, on a quiet machine. */
 const GOES_ON_MS_MAX = 10_000;
+
+const CASES = {
+  ...FAILOVER_CASES,
+  ...NO_NODE_CASES,
+  ...NO_NODE_LIBRARY_CASES,
+  ...LINK_CASES,
+  ...CLOCK_CASES,
+  ...CLOCK_STEP_CASES,
+};
+const VANISHED = "link: any call goes to the next node if the first one's host has vanished";
+
+const isWanted = ([title]: readonly [string, unknown?]) => title.includes(WANTED);
 
 /** A case makes its queue ordered. */
 const keys = WITH_KEYS.config.security.keys.map((key) =>
@@ -50,15 +66,30 @@ Deno.test("clients with several addresses", { ignore: !await hasRedis() }, async
   await rig.untilBalanced();
   const ended = new EndedCases(test);
   let count = 0;
-  const cases = Object.entries(FAILOVER_CASES).values();
+  const cases = Object.entries(CASES).filter(isWanted).values();
   await Promise.all(Array.from({ length: CASES_AT_ONCE }, async () => {
     for (const [title, run] of cases) {
       await Promise.all(stages.map(async (stage) => {
+        if (title in CLOCK_STEP_CASES && stage.name === "go") return;
         await using scene = new Scene(stage, `${stage.name}-${++count}`);
         await ended.show(`${stage.name}: ${title}`, run(scene));
       }));
     }
   }));
+
+  for (const [title, run] of Object.entries(NO_NODE_CASES).filter(isWanted)) {
+    await using scene = new Scene(stages[0]!, `command-${++count}`);
+    await ended.show(`the command line: ${title}`, run(scene, commandLine));
+  }
+
+  if (isWanted([VANISHED]) && await hasTestNetwork({ sideBySide: true })) {
+    await using network = await TestNetwork.create({ sideBySide: true });
+    for (const stage of stages) {
+      const run = passesVanishedHost(stage, `${stage.name}-vanished`, network);
+      await ended.show(`${stage.name}: ${VANISHED}`, run);
+    }
+  }
+  if (WANTED !== "") return;
 
   await test.step("all nodes tell the same store", async () => {
     const stores = await Promise.all(urls.map((url) =>

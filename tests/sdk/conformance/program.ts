@@ -33,6 +33,9 @@ export interface Said {
   readonly atMs: number;
 }
 
+/** What makes the calls of a client. */
+export type Caller = Pick<Program, "call" | "errors">;
+
 export class Program implements AsyncDisposable {
   readonly pid: number;
   /** Its standard error. */

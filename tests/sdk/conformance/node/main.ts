@@ -2,7 +2,7 @@
  * The Node.js program of the conformance suite; ../README.md says what it does.
  * @module
  */
-import { writeSync } from "node:fs";
+import { readFileSync, writeSync } from "node:fs";
 import process from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
 import {
@@ -27,6 +27,7 @@ interface Settings {
   readonly url: string;
   readonly urls?: readonly string[];
   readonly key?: string | null;
+  readonly clockFile?: string;
   readonly prefix: string;
   readonly queues: readonly string[];
   readonly concurrency: number;
@@ -486,7 +487,9 @@ async function* inputLines(): AsyncGenerator<string> {
   }
 }
 
-async function serveCalls({ url, urls, key }: Settings): Promise<void> {
+async function serveCalls({ url, urls, key, clockFile }: Settings): Promise<void> {
+  const { now } = Date;
+  if (clockFile) Date.now = () => now() + Number(readFileSync(clockFile, "utf8"));
   const client = createClient({ url: urls ?? url, key: key ?? undefined, bigint: true });
   for await (const line of inputLines()) {
     const call = parseValue(line, true) as Call;

@@ -8,6 +8,9 @@ the client, then moves nothing.
 A write is given up only after its `Arrive-By`, so that it does nothing if the network delivers it
 after its repetition. A write that came too late for that shows a slow link, and the next ones get
 twice the time that it took.
+
+An address whose check shows no node is used only while no other's does: it may be a proxy that
+doesn't pass the route on.
 """
 
 from __future__ import annotations
@@ -21,14 +24,21 @@ from dataclasses import dataclass, field
 from typing import Literal
 
 from .._errors import UnreachableError
+from .steady_clock import steady_time
 
 CHECK_AFTER_SECONDS = 1.0
 """A node is checked while a request has been open for so long, with as long between checks."""
 SILENT_SECONDS = 4.0
 """A node that doesn't answer a check within this time is silent. Workers wait as long."""
 
-Health = Literal["ready", "not ready", "unwell", "no API"]
-"""Unwell: it says itself that it isn't ready, and isn't just finishing its requests to stop."""
+_READING_SECONDS_MAX = 60
+"""A node's clock is read again after so long: clocks drift, and ours stops in a suspension."""
+
+Health = Literal["ready", "not ready", "unwell", "no API", "doubtful"]
+"""Unwell: it says itself that it isn't ready, and isn't just finishing its requests to stop.
+
+Doubtful: it answers without a sign of a node.
+"""
 
 
 @dataclass(eq=False)
@@ -73,7 +83,8 @@ class Addresses:
         self._open: set[Visit] = set()
         self._checking: dict[int, threading.Event] = {}
         self._checked: dict[int, float] = {}
-        self._asked: set[int] = set()
+        self._asked: dict[int, float] = {}
+        """When a node last answered a check, or one ended, by `steady_time()`."""
         self._is_watching = False
 
     @property
@@ -83,14 +94,21 @@ class Addresses:
 
     @property
     def has_chosen(self) -> bool:
-        """The node in use has answered a check, or one has ended, since a failure led to it."""
-        return self._current in self._asked
+        """The node in use was checked since a failure led to it, and not long ago."""
+        asked = self._asked.get(self._current)
+        return asked is not None and steady_time() - asked <= _READING_SECONDS_MAX
 
     def check(self) -> None:
         """Leaves the node in use if it isn't ready and another is."""
         with self._lock:
             ended = self._begin_check(self._current)
         ended.wait()
+
+    def leaves(self, at: int) -> bool:
+        """After a refusal that isn't a node's: checks its address, and tells if that is left."""
+        if self._current == at:
+            self.check()
+        return self._current != at
 
     @contextlib.contextmanager
     def visit(self, is_stream: bool) -> Iterator[Visit]:
@@ -109,7 +127,7 @@ class Addresses:
             with self._lock:
                 if visit in self._open and self._current == visit.at:
                     self._current = (visit.at + 1) % len(self._urls)
-                    self._asked.discard(self._current)
+                    self._asked.pop(self._current, None)
             raise
         finally:
             self.forget(visit)
@@ -146,7 +164,7 @@ class Addresses:
             self._compare(at)
         finally:
             with self._lock:
-                self._asked.add(at)
+                self._asked[at] = steady_time()
                 self._checked[at] = time.monotonic()
                 self._checking.pop(at).set()
 
@@ -155,10 +173,10 @@ class Addresses:
         others = [one for one in range(len(self._urls)) if one != at]
         if futures.wait([own], SILENT_SECONDS).done and own.result() == "ready":
             return
-        ready = self._first_ready(others)
+        ready, is_node = self._first_ready(others)
         # A late answer counts too: this process may have been too busy to read it.
         health = own.result() if own.done() else None
-        if ready is None or health == "ready":
+        if ready is None or health == "ready" or (health == "doubtful" and not is_node):
             return
         is_silent = health is None
         with self._lock:
@@ -180,13 +198,15 @@ class Addresses:
 
         _in_thread(leave)
 
-    def _first_ready(self, places: list[int]) -> int | None:
+    def _first_ready(self, places: list[int]) -> tuple[int | None, bool]:
+        """A node that is ready and True, or else the first doubtful address, if any."""
         answers = {self._ask(at): at for at in places}
         with contextlib.suppress(TimeoutError):
             for answer in futures.as_completed(answers, SILENT_SECONDS):
                 if answer.result() == "ready":
-                    return answers[answer]
-        return None
+                    return answers[answer], True
+        doubtful = (at for one, at in answers.items() if one.done() and one.result() == "doubtful")
+        return next(doubtful, None), False
 
     def _ask(self, at: int) -> futures.Future[Health | None]:
         """None: the node doesn't answer."""
@@ -196,8 +216,9 @@ class Addresses:
             for _ in range(2):  # The first try may meet an idle connection that was closed.
                 with contextlib.suppress(UnreachableError):
                     health = self._ask_ready(at)
-                    if health != "no API":  # Otherwise calls wait for the end of its check.
-                        self._asked.add(at)
+                    # Otherwise calls wait for the end of its check.
+                    if health not in ("no API", "doubtful"):
+                        self._asked[at] = steady_time()
                     return answer.set_result(health)
             return answer.set_result(None)
 

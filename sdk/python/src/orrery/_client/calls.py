@@ -50,6 +50,7 @@ from .resent_signals import warn_of_resent_signal
 from .retry_age import RetryAge, retry_age_header
 from .serial_batches import FirstAttempt, SerialBatches
 from .signal_stops import BEHIND_STOP, SignalStops
+from .steady_clock import steady_time
 
 logger = logging.getLogger("orrery")
 
@@ -644,11 +645,11 @@ class Calls:
             repeatable = method in ("GET", "PUT", "DELETE")
         doubtful = False
         attempt = 0
-        since = first.began if first else time.time()
+        since = first.began if first else steady_time()
         while True:
             attempt += 1
             earlier, first = first, None
-            began = earlier.began if earlier else time.time()
+            began = earlier.began if earlier else steady_time()
             all_headers = {**(headers or {}), **retry_age_header(age.seconds for age in ages)}
             request = Request(method, path, body, _RESPONSE_SECONDS_MAX, all_headers)
             error: RefusedError | UnreachableError
@@ -690,7 +691,7 @@ class Calls:
             if not again or attempt >= self.attempts or wait > _RETRY_AFTER_SECONDS_MAX:
                 error.idempotency_key = request.headers.get("idempotency-key")
                 raise error
-            passed = time.time() - earlier.ended if earlier else 0
+            passed = steady_time() - earlier.ended if earlier else 0
             yield max(0, max(wait, backoff(attempt)) - passed)
 
     def _is_same(self, job_id: str, request: Mapping[str, Any]) -> Call[bool | None]:
@@ -725,7 +726,7 @@ class Calls:
         body = b'{"serial":true,"token":"%b","submissions":[%b]}' % (token.encode(), items)
         # They show the node that the headers of a repetition would reach it.
         headers = {"batch-token": token, "retry-age": "0"}
-        began = time.time()
+        began = steady_time()
         try:
             result = yield Request("POST", "/jobs/batch", body, _RESPONSE_SECONDS_MAX, headers)
         except UnreachableError as error:
@@ -759,7 +760,7 @@ class Calls:
         """Sets the outcome of each. All have ids, so a repetition creates no second job."""
         for attempt in range(1, self.attempts + 1):
             body = b"[" + b",".join(item.body for item in items) + b"]"
-            began = time.time()
+            began = steady_time()
             ages = [item.retry_age for item in items]
             try:
                 response, doubtful = yield from self._send(

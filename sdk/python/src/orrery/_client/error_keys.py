@@ -12,6 +12,7 @@ from collections import OrderedDict
 
 from .._protocol.ids import ID_PATTERN, time_of_id
 from .retry_age import RetryAge
+from .steady_clock import steady_time
 
 _KEY = re.compile(f"orrery-(job|new)-({ID_PATTERN})")
 _SIGNAL_KEY = re.compile(f"orrery-(signal|unsent)-({ID_PATTERN})")
@@ -62,7 +63,7 @@ def age_of_given_id(job_id: object) -> RetryAge:
 
 
 def _age_of(generated: str) -> RetryAge:
-    age, made = RetryAge(), time_of_id(generated)
+    age, seconds = RetryAge(), time.time() - time_of_id(generated)
     # An id from the future is of another clock, and may have any age.
-    age.start(0 if made > time.time() + _CLOCK_SLACK_SECONDS else made)
+    age.start(0 if seconds < -_CLOCK_SLACK_SECONDS else steady_time() - seconds)
     return age

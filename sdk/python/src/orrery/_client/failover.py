@@ -11,10 +11,11 @@ from typing import NamedTuple
 
 from .._errors import UnreachableError
 from .._protocol.arrival import LATE
-from .._protocol.http import Response, Transport, urls_of
+from .._protocol.http import Response, Transport, is_foreign, no_node, urls_of
 from .._protocol.per_process import PerProcess
 from .._protocol.tls import TlsSettings
 from .addresses import SILENT_SECONDS, Addresses, Health
+from .steady_clock import steady_time
 from .stores import StoreComparison
 
 logger = logging.getLogger("orrery")
@@ -29,7 +30,7 @@ class _Told(NamedTuple):
     """What a node has said in its latest check. None: it hasn't."""
 
     ahead_ms: float | None = None
-    """How far its clock is ahead of ours, at least."""
+    """How far its clock is ahead of our monotonic one, at least."""
     store: str | None = None
     """Its `Node-Store`, which all nodes of one store share."""
 
@@ -78,9 +79,10 @@ class Failover:
             with addresses.visit(is_stream=False) as visit:
                 transport = self._transports[visit.at]
                 if method != "GET" and (ahead_ms := self._told[visit.at].ahead_ms) is not None:
-                    sent["arrive-by"] = str(int((time.time() + allowed) * 1000 + ahead_ms))
                     visit.deadline = time.monotonic() + allowed
+                    sent["arrive-by"] = str(int(visit.deadline * 1000 + ahead_ms))
                 response = transport.send(method, path, body, timeout, sent, on_open=visit.opened)
+                self._reject_foreign(visit.at, response)
         except UnreachableError:
             if method != "GET":
                 self._chosen()  # Its call needs to know the store of the next node.
@@ -98,7 +100,7 @@ class Failover:
         return response
 
     def has_changed_store_since(self, since: float) -> bool:
-        """Whether it has gone on at a node of another store since then, by `time.time()`."""
+        """Whether it has gone on at a node of another store since then, by `steady_time()`."""
         self._note_store()
         return self._store_changed > since
 
@@ -138,6 +140,7 @@ class Failover:
         ):
             if answer[0].status >= 500:
                 addresses.check_soon(visit.at)
+            self._reject_foreign(visit.at, answer[0], is_stream=True)
             yield answer
 
     @contextlib.asynccontextmanager
@@ -154,6 +157,8 @@ class Failover:
             async with transport.follow_async(path, headers, timeout, visit.opened) as answer:
                 if answer[0].status >= 500:
                     addresses.check_soon(visit.at)
+                if not _is_stream(answer[0]):
+                    await asyncio.to_thread(self._reject_foreign, visit.at, answer[0], True)
                 yield answer
 
     def close(self) -> None:
@@ -168,6 +173,12 @@ class Failover:
             addresses.check()
         self._note_store()
         return addresses
+
+    def _reject_foreign(self, at: int, response: Response, is_stream: bool = False) -> None:
+        """Raises for a page in place of a stream, and for a proxy's refusal if that is left."""
+        is_page = is_stream and response.status == 200 and not _is_stream(response)
+        if is_page or (is_foreign(response.status, response.body) and self._addresses().leaves(at)):
+            raise no_node(self._transports[at].url, response.status)
 
     def _allowed_seconds(self) -> float:
         seconds, until = self._slow_link
@@ -187,7 +198,7 @@ class Failover:
         if before is None:
             self._known[:] = [(url, store)]
             return
-        self._store_changed = time.time()  # First, for threads that find the new store known.
+        self._store_changed = steady_time()  # First, for threads that find the new store known.
         self._known[:] = [(url, store)]
         logger.warning(
             "The client goes on at %s, which has another store than %s had, and so other jobs."
@@ -208,15 +219,19 @@ def transport_to(
 
 def _ask_ready(transports: Sequence[Transport], told: list[_Told], at: int) -> Health:
     response = transports[at].send("GET", "/readyz", None, 2 * SILENT_SECONDS)
-    node_time = response.headers.get("node-time", "")
-    ahead_ms = int(node_time) - time.time() * 1000 if node_time.isdecimal() else None
-    told[at] = _Told(ahead_ms, response.headers.get("node-store"))
+    node_ms, store = response.node_ms, response.headers.get("node-store")
+    told[at] = _Told(None if node_ms is None else node_ms - time.monotonic() * 1000, store)
     if response.headers.get("node-api") == "none":
         return "no API"
-    if response.status < 500:  # A refusal is that of a proxy which doesn't pass the route on.
-        return "ready"
+    if response.status < 500:
+        says_so = isinstance(response.body, dict) and "ready" in response.body
+        return "ready" if node_ms or store or says_so else "doubtful"
     reasons = response.body.get("reasons")
     return "unwell" if isinstance(reasons, list) and "draining" not in reasons else "not ready"
+
+
+def _is_stream(response: Response) -> bool:
+    return response.headers.get_content_type() == "text/event-stream"
 
 
 def _has_server_error(path: str, response: Response) -> bool:

@@ -5,8 +5,9 @@ isn't made again.
 """
 
 import math
-import time
 from collections.abc import Iterable
+
+from .steady_clock import steady_time
 
 
 class RetryAge:
@@ -16,14 +17,14 @@ class RetryAge:
         self._since: float | None = None
 
     def start(self, began: float) -> None:
-        """The attempt that began at this `time.time()` may have made the job."""
+        """The attempt that began at this `steady_time()` may have made the job."""
         if self._since is None:
             self._since = began
 
     @property
     def seconds(self) -> int:
         """Seconds since the first such attempt, rounded up; 0: there was none."""
-        return 0 if self._since is None else max(1, math.ceil(time.time() - self._since))
+        return 0 if self._since is None else max(1, math.ceil(steady_time() - self._since))
 
 
 def retry_age_header(of_jobs: Iterable[int]) -> dict[str, str]:

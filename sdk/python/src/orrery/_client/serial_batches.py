@@ -18,12 +18,13 @@ from .batch_format import (
     is_about_every_call,
     responses_of,
 )
+from .steady_clock import steady_time
 
 _JOBS_MIN = 16
 
 
 class FirstAttempt(NamedTuple):
-    """The times are as `time.time()`. With `token`, a repetition finds what it has done."""
+    """The times are as `steady_time()`. With `token`, a repetition finds what it has done."""
 
     result: Response | UnreachableError
     began: float
@@ -68,7 +69,7 @@ class SerialBatches:
         self, result: Response | UnreachableError, jobs: int, began: float
     ) -> Sequence[FirstAttempt | None]:
         """Those of a batch's first jobs, at least one. None: it is to be sent alone."""
-        whole = FirstAttempt(result, began, time.time())
+        whole = FirstAttempt(result, began, steady_time())
         if isinstance(result, UnreachableError):
             return [whole] * (jobs if result._was_sent else 1)
         if is_about_every_call(result.status):

@@ -63,8 +63,25 @@ class Response:
         except ValueError:
             return 0
 
+    @property
+    def node_ms(self) -> int | None:
+        """Its `Node-Time`."""
+        text = self.headers.get("node-time", "")
+        return int(text) if text.isdecimal() else None
+
     def refusal(self, doubtful: bool = False) -> RefusedError:
         return RefusedError(self.status, self.body, doubtful)
+
+
+def is_foreign(status: int, problem: Mapping[str, Any]) -> bool:
+    """Whether a refusal that wouldn't be repeated isn't a node's. It may be that of its proxy."""
+    is_lasting = 300 <= status < 500 and status != 429
+    return is_lasting and not str(problem.get("type")).startswith("urn:orrery:")
+
+
+def no_node(url: str, status: int) -> UnreachableError:
+    """A proxy may have put its answer in place of a node's, so the outcome is unknown."""
+    return UnreachableError(f"the server at {url} is not an Orrery node: it answered with {status}")
 
 
 def check_header(value: str, what: str) -> str:
@@ -123,7 +140,7 @@ class Transport:
             self._headers["authorization"] = f"Bearer {check_header(self.key, 'the key')}"
         self._pool = PerProcess(Pool)
         self._connect_seconds = connect_seconds
-        self._arrival = Arrival()
+        self._arrival = PerProcess(Arrival)
         self.is_aborted = False
 
     def send(
@@ -149,9 +166,14 @@ class Transport:
         given = headers or {}
         if path not in SUBMISSIONS or method != "POST" or "arrive-by" in given:
             return once({})
-        response = once(self._arrival.header())
+        arrival = self._arrival()
+        age = max(map(int, given.get("retry-age", "0").split(",")))
+        response = once(arrival.header(age))
+        if (node_ms := response.node_ms) is not None:
+            arrival.set(node_ms)
         if response.status == 503 and response.body.get("type") == LATE:
-            return once(self._arrival.after(response.body))
+            arrival.set(node_ms := response.body.get("nodeTime"))
+            return once({} if node_ms is None else arrival.header(age))  # 0.10.0 tells no time.
         return response
 
     def _send_once(
@@ -178,7 +200,10 @@ class Transport:
                     on_transfer()
             data += response.read()
             seconds = round_trip_seconds(sock)
-        return self._response(response.status, response.reason, response.headers, data, seconds)
+        # A proxy may answer a check itself.
+        needs_json = response.status != 204 and path != "/readyz"
+        head = response.status, response.reason, response.headers
+        return self._response(*head, data, seconds, needs_json)
 
     def stream(
         self,
@@ -318,13 +343,14 @@ class Transport:
         headers: http.client.HTTPMessage,
         data: bytes,
         seconds: float | None = None,
+        needs_json: bool = False,
     ) -> Response:
         ok = 200 <= status < 300
         try:
-            body = parse(data) if data else None
+            body = parse(data) if data or needs_json else None
         except ValueError:
-            if ok:
-                raise UnreachableError(f"the response from {self.url} isn't JSON") from None
+            if ok and needs_json:
+                raise no_node(self.url, status) from None
             body = None
         if not (ok or isinstance(body, dict)):
             body = {"status": status, "title": reason}

@@ -23,6 +23,7 @@ from .._handler.hooks import Hooks
 from .._handler.replay.warnings import WorkerWarnings
 from .._handler.runners import Runners
 from .._protocol.failure import failure_report
+from .._protocol.http import is_foreign
 from .._protocol.outbox import REPORTS_MAX, RETRY_SECONDS, Outbox, Report, Verdict
 from .._protocol.revision import node_too_old
 from .._protocol.step_starts import begun_report
@@ -249,13 +250,17 @@ class Session:
 
     def _announce(self, addresses: int) -> None:
         """Fails the start for a wrong key or declaration, but not while nodes are away."""
+        may_be_nodes = addresses
         for left in reversed(range(addresses)):
             try:
                 self._request(None, [])
                 return
             except (RefusedError, UnreachableError) as error:
                 if isinstance(error, RefusedError) and _is_final(error):
-                    raise
+                    # A proxy's refusal says nothing about the other addresses.
+                    may_be_nodes -= 1
+                    if not may_be_nodes or not is_foreign(error.status, error.problem):
+                        raise
                 if not left:
                     self._warn(error)
 
