@@ -7,14 +7,14 @@
  * States of the front: waiting → open (`handOver`). Invariant: gateway.F1. While waiting, `/healthz` is 200 and
  * everything else is a 503 with `Retry-After`: nothing is accepted.
  *
- * Known limit: the platform's server waits for a request's headers without a time limit (bodies are
- * timed by the gateway), and answers malformed HTTP itself, with a bare 400. A node that faces the
- * open internet belongs behind a proxy.
+ * Known limit: the platform's server answers malformed HTTP itself, with a bare 400.
  * @module
  */
 import type { Clock } from "../runtime/clock.ts";
 import type { KeyPair } from "../runtime/files/credentials_driver.ts";
 import { ReopeningServer } from "../runtime/http/reopening_server_driver.ts";
+import { StalledHeaders } from "../runtime/http/stalled_headers_driver.ts";
+import { systemClock } from "../runtime/system/system_clock.ts";
 import type { Gateway } from "./gateway.ts";
 import { nodeTimeHeader } from "./http/arrive_by.ts";
 import type { Connection } from "./http/connection.ts";
@@ -33,6 +33,8 @@ export interface ServeOptions {
   readonly tls?: KeyPair | undefined;
   /** How long a stop waits for requests under way, ms. Beyond it they are cut. */
   readonly stopGraceMs?: number;
+  /** Times the headers of requests. */
+  readonly clock?: Clock;
   /** Called while no connection can be accepted, as without file descriptors. */
   readonly onClosed: (error: Error) => void;
 }
@@ -73,7 +75,8 @@ export function serveGateway(
   options: ServeOptions,
 ): ServedGateway {
   let { tls } = options;
-  let server = listen(gateway, options);
+  const stalled = new StalledHeaders(options.clock ?? systemClock);
+  let server = listen(gateway, options, stalled);
   const { port } = server;
   const host = options.host.includes(":") ? `[${options.host}]` : options.host;
   /** Servers with earlier certificates, which finish their requests. */
@@ -86,6 +89,7 @@ export function serveGateway(
     // Aborting a server that shuts down throws, so a client that doesn't read is left behind.
     await Promise.race([Promise.all([server.shutdown(), earlier]), late.promise]);
     clearTimeout(cut);
+    stalled.close();
   };
   // The platform can't change the certificate of a server, so another one takes over its port.
   const renew = async (next: KeyPair): Promise<string | null> => {
@@ -94,7 +98,7 @@ export function serveGateway(
     for (let tries = 0; stopped === null; tries++) {
       try {
         const pair: KeyPair | undefined = refusal === null ? next : tls;
-        server = listen(gateway, { ...options, port, tls: pair });
+        server = listen(gateway, { ...options, port, tls: pair }, stalled);
         tls = pair;
         break;
       } catch (error) {
@@ -113,17 +117,18 @@ export function serveGateway(
 function listen(
   gateway: Pick<Gateway, "fetch">,
   { host, port, tls, reusePort = false, onClosed }: ServeOptions,
+  stalled: StalledHeaders,
 ): ReopeningServer {
-  const options = { hostname: host, reusePort, ...tls, onListen: () => {} };
+  const options = { hostname: host, reusePort, ...tls, onListen: stalled.watch.bind(stalled) };
   try {
     return new ReopeningServer({
       port,
       onClosed,
       serve: (at) =>
-        Deno.serve(
-          { ...options, ...at },
-          (request, connection) => gateway.fetch(request, connection),
-        ),
+        Deno.serve({ ...options, ...at }, (request, connection) => {
+          stalled.note(request, connection);
+          return gateway.fetch(request, connection);
+        }),
     });
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);

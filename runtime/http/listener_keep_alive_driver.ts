@@ -6,32 +6,20 @@
  * @module
  */
 import { PROBE_EVERY_MS } from "./keep_alive_driver.ts";
+import { AF_INET, AF_INET6, IPPROTO_TCP, type Libc, openLibc } from "./libc_driver.ts";
 
 /** Linux's numbers. */
 const [SOL_SOCKET, SO_KEEPALIVE, SO_ACCEPTCONN] = [1, 9, 30];
-const [IPPROTO_TCP, TCP_KEEPIDLE, TCP_KEEPINTVL, TCP_KEEPCNT] = [6, 4, 5, 6];
-const [AF_INET, AF_INET6] = [2, 10];
+const [TCP_KEEPIDLE, TCP_KEEPINTVL, TCP_KEEPCNT] = [4, 5, 6];
 /** A client is gone when so many probes in a row have no answer, which takes 75 s. */
 const PROBES_MAX = 4;
 /** Linux's default limit for file descriptors. A search stops at its socket, which has got the lowest free one. */
 const DESCRIPTORS_MAX = 1024 * 1024;
 
-const SOCKET_CALLS = {
-  getsockname: { parameters: ["i32", "buffer", "buffer"], result: "i32" },
-  getsockopt: { parameters: ["i32", "i32", "i32", "buffer", "buffer"], result: "i32" },
-  setsockopt: { parameters: ["i32", "i32", "i32", "buffer", "u32"], result: "i32" },
-} as const;
-
 /** Call it for each new server. Does nothing on other systems than Linux, or without the permission for FFI. */
 export function keepAcceptedAlive(port: number): void {
-  if (Deno.build.os !== "linux") return;
-  if (Deno.permissions.querySync({ name: "ffi" }).state !== "granted") return;
-  let libc: Deno.DynamicLibrary<typeof SOCKET_CALLS>;
-  try {
-    libc = Deno.dlopen("libc.so.6", SOCKET_CALLS);
-  } catch {
-    return; // The system has another C library.
-  }
+  const libc = openLibc();
+  if (libc === undefined) return;
   const descriptor = newListener(libc.symbols, port);
   if (descriptor !== undefined) {
     const set = (level: number, option: number, value: number) =>
@@ -46,7 +34,7 @@ export function keepAcceptedAlive(port: number): void {
 
 /** The socket that listens on `port` without keepalives. One that it replaces may still be open, and has them. */
 function newListener(
-  { getsockname, getsockopt }: Deno.DynamicLibrary<typeof SOCKET_CALLS>["symbols"],
+  { getsockname, getsockopt }: Libc["symbols"],
   port: number,
 ): number | undefined {
   const [value, size] = [new Int32Array(1), new Uint32Array(1)];
