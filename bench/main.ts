@@ -51,6 +51,7 @@ import { measurePurge } from "./standalone/purge.ts";
 import { measureRecovery, measureSettings, measureStalls } from "./standalone/recovery.ts";
 import { measureSchedules } from "./standalone/schedules.ts";
 import { measureTeams } from "./standalone/teams.ts";
+import { measureThread } from "./standalone/thread.ts";
 import { measureTraces } from "./standalone/traces.ts";
 import { measureCelery, measureGo, measurePython } from "./workers/applications.ts";
 import { measureWorkers } from "./workers/drains.ts";
@@ -147,6 +148,8 @@ const BENCHMARKS: Readonly<Record<string, (options: BenchOptions) => Promise<str
   "teams": measureTeams,
   /** Deleting one customer's jobs among many. */
   "purge": measurePurge,
+  /** How long each request with a list, a file or a stream keeps a node from answering. */
+  "thread": measureThread,
   /** What tracing, 100,000 schedules and a week of history cost a node. */
   "traces": measureTraces,
   "schedules": measureSchedules,

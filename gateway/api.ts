@@ -82,7 +82,10 @@ export function apiRoutes(services: GatewayServices, parts: ApiParts): Route[] {
     amendRoute(clock, valueBytesMax),
     completeRoute(clock, valueBytesMax),
     ...schedulesRoutes(services, parts),
-    ...flowRoutes(new FlowParser({ ...defaultsOf(parts), valueBytesMax }), valueBytesMax),
+    ...flowRoutes(new FlowParser({ ...defaultsOf(parts), valueBytesMax }), {
+      clock,
+      valueBytesMax,
+    }),
     ...failureRoutes(alerts.settings, clock),
     ...alertSettingsRoutes(alerts, parts.webhooks),
     ...alertRoutes({ alerts, clock }),
@@ -106,7 +109,7 @@ export function apiRoutes(services: GatewayServices, parts: ApiParts): Route[] {
     unreadableRoute(services.records),
     ...keyRoutes({ keys, clock }),
     ...signInRoutes({ signIn: parts.security?.signIn, audit: parts.audit }),
-    graphqlRoute({ unexpected: parts.unexpected, dispatch: parts.dispatch, valueBytesMax }),
+    graphqlRoute({ clock, unexpected: parts.unexpected, dispatch: parts.dispatch, valueBytesMax }),
   ].map((route) => withObservers(withRepair(route, services.records)));
   if (parts.pages === false) return api;
   const routes = [

@@ -54,7 +54,7 @@ export function createGateway(services: GatewayServices, options: GatewayOptions
 
   const { security, audit, routed } = options;
   const dispatch = (request: Request, connection?: Connection) => app.fetch(request, connection);
-  const bodies = new BodyReader(bodyDeadlines);
+  const bodies = new BodyReader(bodyDeadlines, clock);
   const parts = { audit, limits, lifecycle, streams, bodies, idle, unexpected, dispatch };
   const guard = new Guard(services, { security, clock });
   const { bodyBytesMax } = limits;

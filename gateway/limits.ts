@@ -84,8 +84,8 @@ export const WAIT_HOLD_MS = 50;
 export { JSON_DEPTH_MAX } from "../services/limits.ts";
 /** Values of one body that are parsed: ~50 MB. The largest payload has at most two in three bytes. */
 export const JSON_VALUES_MAX = VALUE_BYTES_MAX * 3 / 4;
-/** An array of jobs with more values is parsed job by job. */
-export const ARRAY_VALUES_MAX = 256 * 1024;
+/** JSON with more values is not parsed in one go: an object of so many keys takes some 30 ms. */
+export const PARSED_AT_ONCE_VALUES_MAX = 50_000;
 /** Values of a request outside of its payloads, each of which a schema may find wrong: more than the largest flow has. */
 export const CHECKED_VALUES_MAX = 120_000;
 /** Problems named in one answer. */

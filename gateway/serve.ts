@@ -14,7 +14,6 @@ import type { Clock } from "../runtime/clock.ts";
 import type { KeyPair } from "../runtime/files/credentials_driver.ts";
 import { ReopeningServer } from "../runtime/http/reopening_server_driver.ts";
 import { StalledHeaders } from "../runtime/http/stalled_headers_driver.ts";
-import { systemClock } from "../runtime/system/system_clock.ts";
 import type { Gateway } from "./gateway.ts";
 import { nodeTimeHeader } from "./http/arrive_by.ts";
 import type { Connection } from "./http/connection.ts";
@@ -34,7 +33,7 @@ export interface ServeOptions {
   /** How long a stop waits for requests under way, ms. Beyond it they are cut. */
   readonly stopGraceMs?: number;
   /** Times the headers of requests. */
-  readonly clock?: Clock;
+  readonly clock: Clock;
   /** Called while no connection can be accepted, as without file descriptors. */
   readonly onClosed: (error: Error) => void;
 }
@@ -75,7 +74,7 @@ export function serveGateway(
   options: ServeOptions,
 ): ServedGateway {
   let { tls } = options;
-  const stalled = new StalledHeaders(options.clock ?? systemClock);
+  const stalled = new StalledHeaders(options.clock);
   let server = listen(gateway, options, stalled);
   const { port } = server;
   const host = options.host.includes(":") ? `[${options.host}]` : options.host;

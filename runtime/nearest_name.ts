@@ -11,8 +11,10 @@ export function nearestName(name: string, names: readonly string[]): string | un
   const wanted = normalizedName(name);
   let best: { readonly name: string; readonly wrong: number } | undefined;
   for (const one of names) {
-    const wrong = editDistance(wanted, normalizedName(one));
+    const known = normalizedName(one);
     const most = Math.max(wanted.length, one.length) / RIGHT_PER_WRONG;
+    if (Math.abs(wanted.length - known.length) > most) continue;
+    const wrong = editDistance(wanted, known);
     if (wrong <= most && wrong < (best?.wrong ?? Infinity)) best = { name: one, wrong };
   }
   return best?.name;

@@ -24,6 +24,10 @@ import { flowId, flowListQuery, flowRequestSchema } from "./flow_request.ts";
 import { simpleName } from "../schemas/fields.ts";
 import { flowWarnings, senderOf } from "../schemas/request_warnings.ts";
 import { flowPageResponseSchema, flowResponseSchema } from "./flow_responses.ts";
+import { FLOW_NODES_MAX } from "../../actors/flow/spec.ts";
+import type { Clock } from "../../runtime/clock.ts";
+import { Pacer } from "../../runtime/pacer.ts";
+import { prepareFingerprints } from "../../services/jobs/submit/fingerprint.ts";
 import type { FlowParser } from "./flow_parser.ts";
 import { flowSummaryView, flowView } from "./flow_view.ts";
 import { detachRoute, parentsRoute } from "./parents_route.ts";
@@ -38,9 +42,9 @@ const DONE = {
 };
 
 /** Every route of flows. */
-export function flowRoutes(reader: FlowParser, valueBytesMax: number): Route[] {
+export function flowRoutes(reader: FlowParser, deps: FlowDeps): Route[] {
   return [
-    createRoute(reader, valueBytesMax),
+    createRoute(reader, deps),
     listRoute(),
     getRoute(),
     parentsRoute(),
@@ -51,7 +55,12 @@ export function flowRoutes(reader: FlowParser, valueBytesMax: number): Route[] {
   ];
 }
 
-function createRoute(reader: FlowParser, valueBytesMax: number): Route {
+interface FlowDeps {
+  readonly clock: Clock;
+  readonly valueBytesMax: number;
+}
+
+function createRoute(reader: FlowParser, { clock, valueBytesMax }: FlowDeps): Route {
   return route({
     method: "POST",
     path: "/flow",
@@ -86,12 +95,21 @@ function createRoute(reader: FlowParser, valueBytesMax: number): Route {
       if (bytes > 0 && !await memory.roomForValues(FLOW_COPIES * bytes)) return NO_MEMORY;
       const { "Idempotency-Key": idempotencyKey, traceparent: traceId } = headers;
       const ageS = headers["Retry-Age"](0);
+      const pacer = new Pacer(clock);
+      if (idempotencyKey !== null) await prepareFingerprints(jobsIn(body), pacer);
       const asked = reader.parse(body, { idempotencyKey, traceId, ageS, caller: principal });
       if (asked instanceof Problem) return asked;
+      await pacer.pause();
       const outcome = await flows.create(asked.plan, asked.naming);
       return creationResult(outcome, flowWarnings(body, senderOf(raw)));
     },
   });
+}
+
+/** The jobs of a body that is not checked yet. */
+function jobsIn(body: unknown): unknown[] {
+  const { jobs, callback } = Object(body);
+  return [...[jobs].flat().slice(0, FLOW_NODES_MAX).map((node) => Object(node).job), callback];
 }
 
 function getRoute(): Route {

@@ -9,6 +9,8 @@ import { z } from "../../deps.ts";
 import { isObserver } from "../../services/access/permissions.ts";
 import { needsRead } from "../auth/access_requirements.ts";
 import { parseExact } from "../../runtime/json/numbers.ts";
+import type { Clock } from "../../runtime/clock.ts";
+import { Pacer } from "../../runtime/pacer.ts";
 import type { Connection } from "../http/connection.ts";
 import { type Route, route } from "../http/route.ts";
 import { jobBodyBytesMax } from "../limits.ts";
@@ -16,6 +18,7 @@ import type { Engine } from "./engine.ts";
 
 /** What the route needs. */
 export interface GraphqlDeps {
+  readonly clock: Clock;
   readonly valueBytesMax: number;
   readonly unexpected: (error: unknown, where: string) => void;
   /** Answers a request of the API that came over `connection`. */
@@ -35,7 +38,7 @@ const resultSchema = z.looseObject({
 }).meta({ id: "GraphqlResult" });
 
 /** `POST /graphql`. */
-export function graphqlRoute({ unexpected, dispatch, valueBytesMax }: GraphqlDeps): Route {
+export function graphqlRoute({ clock, unexpected, dispatch, valueBytesMax }: GraphqlDeps): Route {
   let engine: Engine | undefined;
   return route({
     method: "POST",
@@ -52,7 +55,9 @@ export function graphqlRoute({ unexpected, dispatch, valueBytesMax }: GraphqlDep
     // A payload may be any variable, or a part of one.
     body: {
       schema: documentSchema,
+      valueFields: ["variables"],
       readNumbers: parseExact,
+      isReadInPieces: true,
       bytesMax: jobBodyBytesMax(valueBytesMax),
       hasPayload: true,
     },
@@ -76,6 +81,7 @@ export function graphqlRoute({ unexpected, dispatch, valueBytesMax }: GraphqlDep
       return await engine(document, raw, {
         dispatch: (ask) => dispatch(ask, connection),
         claim: memory.answer,
+        pacer: new Pacer(clock),
       });
     },
   });

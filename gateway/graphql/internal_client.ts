@@ -9,6 +9,8 @@
  * @module
  */
 import { parseExact } from "../../runtime/json/numbers.ts";
+import { parseInPieces } from "../../runtime/json/paced_driver.ts";
+import type { Pacer } from "../../runtime/pacer.ts";
 import { scanJson } from "../../runtime/json/scan.ts";
 import { writesMoreThan } from "../../runtime/json/text.ts";
 import { type Claim, SMALL_BYTES } from "../../runtime/memory/budget.ts";
@@ -31,6 +33,7 @@ export interface DocumentMeans {
   readonly dispatch: Dispatch;
   /** For what it reads. */
   readonly claim: Claim;
+  readonly pacer: Pacer;
 }
 
 /** What of the document's request goes with each ask. */
@@ -78,7 +81,8 @@ export class InternalClient {
       // A change that was made is always reported.
       this.#keep(text, { mayFail: ask.method === "GET" });
       if (ask.method === "GET") this.#checkReadBytes();
-      return parseExact(text) as RestResponse;
+      const { pacer } = this.means;
+      return await parseInPieces(text, { parse: parseExact, pacer }) as RestResponse;
     } finally {
       this.#underWay--;
       this.#waiting.shift()?.();
@@ -118,7 +122,9 @@ export class InternalClient {
     this.#underWay++;
   }
 
-  #send({ method, path, body, idempotencyKey }: RestRequest): Response | Promise<Response> {
+  async #send({ method, path, body, idempotencyKey }: RestRequest): Promise<Response> {
+    const { pacer } = this.means;
+    await pacer.pause();
     // A variable may be used many times.
     if (writesMoreThan(body, GATEWAY_LIMITS.bulkBytesMax)) {
       throw documentError(
@@ -127,7 +133,10 @@ export class InternalClient {
         } MiB: send fewer jobs at once`,
       );
     }
-    return this.means.dispatch(
+    await pacer.pause();
+    const text = body === undefined ? null : JSON.stringify(body);
+    await pacer.pause();
+    return await this.means.dispatch(
       new Request(new URL(path, this.#origin), {
         method,
         headers: {
@@ -135,7 +144,7 @@ export class InternalClient {
           ...(body !== undefined && { "content-type": "application/json" }),
           ...(idempotencyKey !== undefined && { "idempotency-key": idempotencyKey }),
         },
-        ...(body !== undefined && { body: JSON.stringify(body) }),
+        body: text,
       }),
     );
   }

@@ -10,13 +10,29 @@
  * @module
  */
 import { Buffer } from "node:buffer";
-import { JsonPart, parseWithParts } from "../../runtime/json/part.ts";
+import type { Clock } from "../../runtime/clock.ts";
+import {
+  JsonPart,
+  parseWithLongParts,
+  parseWithParts,
+  withoutMembers,
+} from "../../runtime/json/part.ts";
+import { parseInPieces } from "../../runtime/json/paced_driver.ts";
 import { type JsonScan, scanJson } from "../../runtime/json/scan.ts";
+import { assertJson } from "../../runtime/json/syntax.ts";
 import { SMALL_BYTES } from "../../runtime/memory/budget.ts";
-import { JSON_DEPTH_MAX, JSON_VALUES_MAX, VALUE_COUNTED_BYTES } from "../limits.ts";
+import { Pacer } from "../../runtime/pacer.ts";
+import { TOO_MANY_VALUES } from "../schemas/validate.ts";
+import {
+  CHECKED_VALUES_MAX,
+  JSON_DEPTH_MAX,
+  JSON_VALUES_MAX,
+  PARSED_AT_ONCE_VALUES_MAX,
+  VALUE_COUNTED_BYTES,
+} from "../limits.ts";
 import { VALUE_SETTING } from "../../actors/job/value_limit.ts";
 import type { Deadlines } from "./deadlines.ts";
-import { Problem } from "./problem.ts";
+import { invalid, Problem } from "./problem.ts";
 import { NO_MEMORY, type RequestMemory } from "./request_memory.ts";
 
 /** What JSON is called. */
@@ -59,19 +75,30 @@ export interface BodySource {
 }
 
 /** How a body is read as JSON. */
-interface JsonOptions {
+interface JsonOptions extends Reading {
   readonly bytesMax: number;
   /** `bytesMax` follows from the limit of payloads. */
   readonly hasPayload?: boolean | undefined;
   readonly depthMax?: number | undefined;
+  /** `readNumbers` reads each value by itself, so it can be given a long body in pieces. */
+  readonly isReadInPieces?: boolean | undefined;
+}
+
+/** How JSON keeps users' values as they were written. */
+interface Reading {
+  /** The names of the members that have them; absent: payloads, and the bodies of signals. */
+  readonly valueFields?: readonly string[] | undefined;
+  /** Absent: these members become {@link JsonPart}s. */
   readonly readNumbers?: ReadNumbers | undefined;
 }
+
+const VALUE_FIELDS = ["payload", "body"];
 
 type Parsed = { readonly value: unknown } | Problem;
 
 /** Reads bodies; shared by all requests of a gateway. A small body takes no async call: this is the hot path. */
 export class BodyReader {
-  constructor(private readonly deadlines: Deadlines) {}
+  constructor(private readonly deadlines: Deadlines, private readonly clock: Clock) {}
 
   /** The whole body (http.Y1, http.Y2, http.Y3). */
   bytes(request: BodySource, bytesMax: number): Promise<Uint8Array | Problem> {
@@ -127,7 +154,7 @@ export class BodyReader {
   /** The whole body as JSON. */
   json(request: BodySource, options: JsonOptions): Promise<Parsed> {
     return this.bytes(request, options.bytesMax).then((bytes) =>
-      parseBody(bytes, request, options)
+      parseBody(bytes, request, options, this.clock)
     );
   }
 
@@ -149,12 +176,14 @@ export class BodyReader {
   }
 }
 
-/** Waits only if the values need much more room than their text. */
+/** Waits only for a body with very many values. */
 function parseBody(
   bytes: Uint8Array | Problem,
   { raw, memory }: BodySource,
-  { bytesMax, hasPayload, depthMax = JSON_DEPTH_MAX, readNumbers }: JsonOptions,
+  options: JsonOptions,
+  clock: Clock,
 ): Parsed | Promise<Parsed> {
+  const { bytesMax, hasPayload, depthMax = JSON_DEPTH_MAX } = options;
   if (bytes instanceof Problem) {
     const declared = raw.headers.get("content-length");
     return hasPayload && bytes.kind === "too-large" ? tooLarge(bytesMax, { declared }) : bytes;
@@ -166,9 +195,31 @@ function parseBody(
   if (problem !== null) return problem;
   const beyond = scan.values * VALUE_COUNTED_BYTES - bytes.length;
   const isDense = bytes.length > SMALL_BYTES && beyond > SMALL_BYTES;
-  if (!isDense) return parseScanned(text, scan, readNumbers);
-  return Promise.resolve(memory.roomForValues(beyond))
-    .then((hasRoom) => hasRoom ? parseScanned(text, scan, readNumbers) : NO_MEMORY);
+  if (!isDense && scan.values <= PARSED_AT_ONCE_VALUES_MAX) {
+    return parseScanned(text, scan, options);
+  }
+  const pacer = new Pacer(clock);
+  return Promise.resolve(!isDense || memory.roomForValues(beyond))
+    .then((hasRoom) => hasRoom ? parseWithPauses(text, scan, { ...options, pacer }) : NO_MEMORY);
+}
+
+async function parseWithPauses(
+  text: string,
+  scan: JsonScan,
+  { pacer, ...options }: JsonOptions & { readonly pacer: Pacer },
+): Promise<Parsed> {
+  const crowded = crowdedProblem(text, scan, options);
+  if (crowded !== null) return crowded;
+  await pacer.pause();
+  try {
+    if (!options.isReadInPieces) return { value: valueOf(text, scan, options) };
+    assertJson(text);
+    return { value: await parseInPieces(text, { parse: options.readNumbers!, pacer }) };
+  } catch (error) {
+    return syntaxProblem(error);
+  } finally {
+    await pacer.pause();
+  }
 }
 
 /** `bytes` as text, or why they are none. */
@@ -194,7 +245,7 @@ export function parseJson(
 ): { readonly value: unknown } | Problem {
   const scan = scanJson(text);
   return depthProblem(scan, depthMax) ?? valuesProblem(scan, JSON_VALUES_MAX) ??
-    parseScanned(text, scan, readNumbers);
+    parseScanned(text, scan, { readNumbers });
 }
 
 /** The refusal of JSON that nests too deep; null when it does not. */
@@ -212,16 +263,33 @@ export function valuesProblem({ values }: JsonScan, valuesMax: number): Problem 
 }
 
 /** As {@link parseJson}, for text whose depth and size were checked. */
-export function parseScanned(
-  text: string,
-  { hasPlainNumbers, mayLoseOrder }: JsonScan,
-  readNumbers: ReadNumbers = parseKeepingPayloads,
-): { readonly value: unknown } | Problem {
+export function parseScanned(text: string, scan: JsonScan, reading: Reading = {}): Parsed {
   try {
-    return { value: hasPlainNumbers && !mayLoseOrder ? JSON.parse(text) : readNumbers(text) };
+    return crowdedProblem(text, scan, reading) ?? { value: valueOf(text, scan, reading) };
   } catch (error) {
     return syntaxProblem(error);
   }
+}
+
+/** Refuses what `check` would, but before the long work of parsing it; null for any other text. */
+function crowdedProblem(
+  text: string,
+  { commas }: JsonScan,
+  { valueFields = VALUE_FIELDS }: Reading,
+): Problem | null {
+  const isCrowded = commas > CHECKED_VALUES_MAX &&
+    scanJson(withoutMembers(text, valueFields)).commas > CHECKED_VALUES_MAX;
+  return isCrowded ? invalid(TOO_MANY_VALUES.errors) : null;
+}
+
+function valueOf(text: string, scan: JsonScan, { valueFields, readNumbers }: Reading): unknown {
+  if (!scan.hasPlainNumbers || scan.mayLoseOrder) {
+    if (readNumbers !== undefined) return readNumbers(text);
+    return valueFields ? parseWithParts(text, ...valueFields) : parseKeepingPayloads(text);
+  }
+  return scan.values <= PARSED_AT_ONCE_VALUES_MAX || readNumbers !== undefined
+    ? JSON.parse(text)
+    : parseWithLongParts(text, ...valueFields ?? VALUE_FIELDS);
 }
 
 function parseKeepingPayloads(text: string): unknown {

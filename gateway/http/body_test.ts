@@ -8,7 +8,7 @@ import { RequestMemory } from "./request_memory.ts";
 
 function setup(limitMs = 1_000) {
   const clock = new VirtualClock();
-  return { clock, bodies: new BodyReader(new Deadlines(clock, limitMs)) };
+  return { clock, bodies: new BodyReader(new Deadlines(clock, limitMs), clock) };
 }
 
 function post(body: BodyInit | null, headers: Record<string, string> = {}): BodySource {

@@ -42,8 +42,12 @@ export interface RouteBody<Schema extends z.ZodType = z.ZodType> {
   readonly hasPayload?: boolean;
   /** Absent: as for all routes. */
   readonly depthMax?: number;
-  /** Absent: only payloads keep their numbers as they were written. */
+  /** The names of the members that have users' values. Absent: payloads, and the bodies of signals. */
+  readonly valueFields?: readonly string[];
+  /** Absent: only those members keep their numbers as they were written. */
   readonly readNumbers?: ReadNumbers;
+  /** `readNumbers` reads each value by itself, so it can be given a long body in pieces. */
+  readonly isReadInPieces?: true;
 }
 
 /** A body that the handler reads itself: of the hot path, or without end. */
@@ -207,8 +211,7 @@ export function callHandler(route: Route, incoming: Incoming): unknown {
     });
   }
   if (body !== undefined) {
-    const { bytesMax = bodyBytesMax, hasPayload, optional, depthMax, readNumbers } = body;
-    const options = { bytesMax, hasPayload, optional, depthMax, readNumbers };
+    const options = { bytesMax: bodyBytesMax, ...body };
     // Not awaited: the body must not stay in memory while its handler waits.
     return bodies.typedJson(request, options).then((read) => {
       const whole = read instanceof Problem ? read : withBody(request, body.schema, read.value);

@@ -38,7 +38,8 @@ const PUT = route({
 /** What `declared` answers to a request, by a gateway of its own. */
 async function ask(declared: Route, path: string, init: RequestInit = {}) {
   const app = new Hono();
-  const bodies = new BodyReader(new Deadlines(new VirtualClock(0), 1_000));
+  const clock = new VirtualClock(0);
+  const bodies = new BodyReader(new Deadlines(clock, 1_000), clock);
   app.on(declared.method, [honoPath(declared.path)], async (context: Context) => {
     const caller = {} as Caller;
     const answer = await callHandler(declared, {

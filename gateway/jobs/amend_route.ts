@@ -6,7 +6,7 @@ import { CHECKPOINT_CHARS_MAX, STATUS_CHARS_MAX } from "../../actors/job/attempt
 import { z } from "../../deps.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { parseExact } from "../../runtime/json/numbers.ts";
-import { JsonPart, parseWithParts } from "../../runtime/json/part.ts";
+import { JsonPart } from "../../runtime/json/part.ts";
 import { unmetProblem } from "../http/refusals.ts";
 import { type Route, route } from "../http/route.ts";
 import { jobBodyBytesMax } from "../limits.ts";
@@ -59,7 +59,7 @@ export function amendRoute(clock: Pick<Clock, "wallMs">, valueBytesMax: number):
       schema: amendmentSchema,
       bytesMax: jobBodyBytesMax(valueBytesMax),
       hasPayload: true,
-      readNumbers: (text) => parseWithParts(text, "payload", "status", "checkpoint"),
+      valueFields: ["payload", "status", "checkpoint"],
     },
     responses: {
       200: { description: "Changed", schema: jobResponseSchema },

@@ -4,7 +4,6 @@
  */
 import { z } from "../../deps.ts";
 import type { Clock } from "../../runtime/clock.ts";
-import { parseWithParts } from "../../runtime/json/part.ts";
 import { unmetProblem } from "../http/refusals.ts";
 import { IDEMPOTENCY_KEY } from "../http/request_headers.ts";
 import { type Route, route } from "../http/route.ts";
@@ -43,7 +42,7 @@ export function completeRoute(clock: Pick<Clock, "wallMs">, valueBytesMax: numbe
       schema: completionSchema,
       bytesMax: jobBodyBytesMax(valueBytesMax),
       hasPayload: true,
-      readNumbers: (text) => parseWithParts(text, "result"),
+      valueFields: ["result"],
     },
     responses: {
       200: { description: "Completed", schema: jobResponseSchema },

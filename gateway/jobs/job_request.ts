@@ -23,7 +23,7 @@ import {
 } from "../../actors/job/retry_policy.ts";
 import type { DedupRule } from "../../actors/unique/spec.ts";
 import { z } from "../../deps.ts";
-import { parseExact } from "../../runtime/json/numbers.ts";
+import { withShortestNumbers } from "../../runtime/json/numbers.ts";
 import { JsonPart } from "../../runtime/json/part.ts";
 import { checkExpires, duration, instant, jobId, userDefinedName } from "../schemas/fields.ts";
 import { invalid, Problem } from "../http/problem.ts";
@@ -161,11 +161,11 @@ export const jobRequestSchema = z.strictObject({
 let compiled: typeof jobRequestSchema | undefined;
 
 /** Checks a job's request, by code that is generated from its schema at the first call. */
-export function checkJobRequest(value: unknown): Checked<JobRequest> {
+export function checkJobRequest(value: unknown, isTold = true): Checked<JobRequest> {
   if (Array.isArray(value)) {
     return refused("", "must be of type object; POST /jobs takes an array of jobs");
   }
-  return check(compiled ??= z.compile(jobRequestSchema), value);
+  return check(compiled ??= z.compile(jobRequestSchema), value, isTold);
 }
 
 /** What they are once they are validated: durations are ms. */
@@ -494,7 +494,7 @@ export function payloadText(
   const bytesMax = valueBytesMax ?? SMALL_VALUE_BYTES_MAX;
   if (!exceedsBytes(text, bytesMax)) return text;
   // A table of 1.000000 may fit as one of 1.
-  const shorter = JSON.stringify(parseExact(text));
+  const shorter = withShortestNumbers(text);
   if (!exceedsBytes(shorter, bytesMax)) return shorter;
   return refused(
     path,

@@ -2,7 +2,7 @@
  * Validation: checks a value against a schema and tells every problem with its path.
  * @module
  */
-import type { z } from "../../deps.ts";
+import { z } from "../../deps.ts";
 import { shorten } from "../../runtime/cut.ts";
 import { CHECKED_VALUES_MAX, ECHO_CHARS_MAX, FIELD_ERRORS_MAX } from "../limits.ts";
 import { expectedForm } from "./expected_forms.ts";
@@ -35,28 +35,54 @@ function messages(): z.core.$ZodErrorMap {
 /** With more values than this, a check ends at the first one of a wrong type: each problem takes about a kilobyte. */
 const FULLY_CHECKED_VALUES_MAX = 10_000;
 
-/** Checks `value`, whose nesting must be bounded; at most `FIELD_ERRORS_MAX` problems are told. */
-export function check<Value>(schema: z.ZodType<Value>, value: unknown): Checked<Value> {
+export const TOO_MANY_VALUES = refused(
+  "",
+  `must have at most ${CHECKED_VALUES_MAX} values outside of payloads`,
+  "too-large",
+);
+const UNTOLD = refused("", "is not valid");
+
+/**
+ * Checks `value`, whose nesting must be bounded; at most `FIELD_ERRORS_MAX` problems are told. Without `isTold` none
+ * is, which saves most of the work.
+ */
+export function check<Value>(
+  schema: z.ZodType<Value>,
+  value: unknown,
+  isTold = true,
+): Checked<Value> {
   const values = valuesIn(value);
-  if (values > CHECKED_VALUES_MAX) {
-    return refused(
-      "",
-      `must have at most ${CHECKED_VALUES_MAX} values outside of payloads`,
-      "too-large",
-    );
-  }
-  let result: z.ZodSafeParseResult<Value>;
+  if (values > CHECKED_VALUES_MAX) return TOO_MANY_VALUES;
+  // Zod's types don't name `abortEarly`.
+  const options = { error: messages(), abortEarly: values > FULLY_CHECKED_VALUES_MAX };
+  if (options.abortEarly) return checkLarge(schema, value, options);
+  const result = schema.safeParse(value, options);
+  if (result.success) return { ok: true, value: result.data };
+  return isTold ? told(result.error.issues) : UNTOLD;
+}
+
+/** `safeParse` would put every problem into words, and not only those that are told. */
+function checkLarge<Value>(
+  schema: z.ZodType<Value>,
+  value: unknown,
+  options: z.core.ParseContextInternal,
+): Checked<Value> {
+  let result: z.core.ParsePayload;
   try {
-    // Zod's types don't name `abortEarly`.
-    const options = { error: messages(), abortEarly: values > FULLY_CHECKED_VALUES_MAX };
-    result = schema.safeParse(value, options);
+    result = schema._zod.run({ value, issues: [] }, { ...options, async: false }) as typeof result;
   } catch (error) {
     // Zod passes all problems as the arguments of one call, which overflows the stack.
-    if (!(error instanceof RangeError) || values <= FULLY_CHECKED_VALUES_MAX) throw error;
+    if (!(error instanceof RangeError)) throw error;
     return refused("", "has too many invalid values to list them");
   }
-  if (result.success) return { ok: true, value: result.data };
-  const errors = result.error.issues.slice(0, FIELD_ERRORS_MAX).flatMap(fieldErrors);
+  if (result.issues.length === 0) return { ok: true, value: result.value as Value };
+  const first = result.issues.slice(0, FIELD_ERRORS_MAX);
+  return told(first.map((issue) => z.core.util.finalizeIssue(issue, options, z.config())));
+}
+
+function told(issues: readonly z.core.$ZodIssue[]): Checked<never> {
+  const errors: FieldError[] = [];
+  for (const issue of issues) if (errors.push(...fieldErrors(issue)) >= FIELD_ERRORS_MAX) break;
   return { ok: false, errors: errors.slice(0, FIELD_ERRORS_MAX) };
 }
 

@@ -53,6 +53,7 @@ import { shortenWithLength } from "../../runtime/cut.ts";
 import { DURATION_MS_MAX } from "../../runtime/duration.ts";
 import { INSTANT_MS_END } from "../../runtime/instant.ts";
 import { inOneLine } from "../../runtime/json/part.ts";
+import { assertJson } from "../../runtime/json/syntax.ts";
 import { scanJson } from "../../runtime/json/scan.ts";
 import { isDeeper } from "../../runtime/json/text.ts";
 import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
@@ -166,7 +167,7 @@ function jsonText(charsMax: number) {
 
 function isJson(text: string): boolean {
   try {
-    JSON.parse(text);
+    assertJson(text);
   } catch {
     return false;
   }

@@ -13,6 +13,7 @@ import {
   type WorkerInfo,
 } from "../../dispatch/workers/protocol.ts";
 import type { Clock } from "../../runtime/clock.ts";
+import { Pacer } from "../../runtime/pacer.ts";
 import type { InstanceId } from "../../runtime/ids.ts";
 import type { Principal } from "../../services/access/permissions.ts";
 import type { OpenPoll, WorkAnswer, WorkerService } from "../../services/workers/worker_service.ts";
@@ -123,6 +124,7 @@ function workRoute(parts: WorkerRouteParts): Route {
       shown: shownWorkSchema,
       bytesMax: WORK_BYTES_MAX,
       depthMax: WORK_DEPTH_MAX,
+      valueFields: [],
       readNumbers: parseWork,
     },
     responses: {
@@ -160,16 +162,17 @@ function workRoute(parts: WorkerRouteParts): Route {
 function workAnswerer({ workers, clock, lifecycle, valueBytesMax }: WorkerRouteParts) {
   const waiting = new WaitingPolls(lifecycle, clock);
   // Not async, and no closure has the body: a poll that waits must not keep it in memory.
-  return (
+  const answer = (
     { body, headers: { Prefer: readsEarly, "Slow-Request": slowRequest }, raw, memory }:
       IncomingWork,
     { worker, principal, beganMs }: Admitted,
+    read: readonly (Report | string)[],
   ): Problem | Promise<AnswerView | LateAnswer<AnswerView>> => {
-    const { heartbeat, reports: sent = [] } = body;
+    const { heartbeat } = body;
     const isStopping = lifecycle.stopping.aborted;
-    const isPollOnly = sent.length === 0 && heartbeat === undefined;
+    const isPollOnly = read.length === 0 && heartbeat === undefined;
     if (isStopping && isPollOnly) return STOPPING;
-    const { reports, refusals } = readReports(sent, { nowMs: clock.wallMs(), valueBytesMax });
+    const { reports, refusals } = sortedOut(read);
     const mayWait = isPollOnly || readsEarly && refusals === undefined;
     const waitMs = mayWait ? body.poll?.waitMs ?? 0 : 0;
     const poll = body.poll === undefined || isStopping ? undefined : { ...body.poll, waitMs };
@@ -233,14 +236,20 @@ function workAnswerer({ workers, clock, lifecycle, valueBytesMax }: WorkerRouteP
     answering.then(response.resolve, response.reject);
     return response.promise;
   };
+  return (request: IncomingWork, admitted: Admitted) => {
+    const options = { nowMs: clock.wallMs(), valueBytesMax };
+    const sent = request.body.reports ?? [];
+    const read = new Pacer(clock).map(sent, (one) => readReport(one, options));
+    return Array.isArray(read)
+      ? answer(request, admitted, read)
+      : read.then<Awaited<ReturnType<typeof answer>>>((all) => answer(request, admitted, all));
+  };
 }
 
 /** The reports that could be read. `refusals` is absent if that is all of them. */
-function readReports(
-  sent: readonly unknown[],
-  options: Parameters<typeof readReport>[1],
+function sortedOut(
+  read: readonly (Report | string)[],
 ): { readonly reports: readonly Report[]; readonly refusals?: readonly (string | null)[] } {
-  const read = sent.map((report) => readReport(report, options));
   if (read.every(isReport)) return { reports: read };
   const refusals = read.map((report) => isReport(report) ? null : report);
   return { reports: read.filter(isReport), refusals };

@@ -30,7 +30,8 @@ export function listen(
       `this node refuses new connections for now (${why}); allow it more open files (ulimit -n, LimitNOFILE)`,
   );
   const onClosed = ({ message }: Error) => warnClosed(message);
-  const http = { ...config.node.http, reusePort: siblings !== undefined, onClosed };
+  const reusePort = siblings !== undefined;
+  const http = { ...config.node.http, reusePort, clock: systemClock, onClosed };
   const fetch = behindPublicUrl(hosts.publicUrl, front.fetch.bind(front));
   const gateway = { fetch, stop: () => front.stop() };
   if (tls === null) return serveGateway(gateway, http);

@@ -4,7 +4,9 @@
  */
 
 /** Linux's numbers. */
-export const [AF_INET, AF_INET6, IPPROTO_TCP] = [2, 10, 6];
+export const AF_INET = 2;
+export const AF_INET6 = 10;
+export const IPPROTO_TCP = 6;
 
 const CALLS = {
   getsockname: { parameters: ["i32", "buffer", "buffer"], result: "i32" },

@@ -8,7 +8,7 @@
  * Source: the ECMAScript proposal "JSON.parse source text access".
  * @module
  */
-import { scanJson } from "./scan.ts";
+import { DIGITS_SAFE, scanJson, stringEnd } from "./scan.ts";
 
 /** A number as it stood in JSON text: `JSON.stringify` writes the same characters. */
 export interface WrittenNumber {
@@ -19,6 +19,8 @@ type Reviver = (key: string, value: unknown, context: { readonly source: string 
 
 /** Texts, so that digits within them are left alone, and numbers. */
 const TEXTS_AND_NUMBERS = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
+
+const EXPONENT = /e/i;
 
 /** `JSON.parse` that gives its reviver the source of each number: the numbers pass through it as their indexes. */
 function parseByIndexes(text: string, reviver: Reviver): unknown {
@@ -73,6 +75,25 @@ export function parseExact(text: string): unknown {
   );
 }
 
+/** Valid JSON with each number in JavaScript's form, if that has the same value: `1` for `1.000`. */
+export function withShortestNumbers(text: string): string {
+  let shortest = "";
+  let from = 0;
+  const next = /"|-?\d[\d.eE+-]*/g;
+  for (let found; (found = next.exec(text)) !== null;) {
+    const [written] = found;
+    if (written === '"') {
+      next.lastIndex = stringEnd(text, found.index) + 1;
+      continue;
+    }
+    const read = Number(written);
+    if (!isExact(read, written) || `${read}` === written) continue;
+    shortest += text.slice(from, found.index) + read;
+    from = next.lastIndex;
+  }
+  return shortest + text.slice(from);
+}
+
 /** Tells whether `value` is a number that was kept as it was written. */
 export function isWrittenNumber(value: unknown): value is WrittenNumber {
   return isRawJSON(value);
@@ -85,6 +106,7 @@ export function writtenNumber(digits: string | bigint): WrittenNumber {
 
 /** Tells whether the JavaScript number `read` has the value of the text `written` that it was parsed from. */
 function isExact(read: number, written: string): boolean {
+  if (written.length <= DIGITS_SAFE && !EXPONENT.test(written)) return true;
   return Number.isFinite(read) &&
     (String(read) === written || decimalOf(String(read)) === decimalOf(written));
 }

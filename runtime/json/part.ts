@@ -4,14 +4,18 @@
  * Intuition: a payload belongs to the user, down to its digits and a `12.50`. So its text is cut out before the rest is
  * parsed, at the same cost however many numbers it has. Only white space and needless escapes are removed.
  *
- * Invariant: json.T1. A part is valid JSON: the whole text was parsed before anything was cut.
+ * Invariant: json.T1. A part is valid JSON: the whole text was checked before anything was cut.
  * @module
  */
 import { parseAsWritten } from "./numbers.ts";
+import { unitAt } from "../units.ts";
 import { stringEnd } from "./scan.ts";
+import { assertJson, behindBlanks } from "./syntax.ts";
 
 const BLANKS = /[ \t\n\r]+/g;
 const BLANK_OR_ESCAPE = /[ \t\n\r\\]/;
+/** A shorter array or object is parsed at little cost. */
+const LONG_CHARS_MIN = 256;
 const BEHIND_VALUE = /[ \t\n\r,\]}]|$/g;
 
 /** A value as it was written. */
@@ -34,7 +38,22 @@ export class JsonPart {
  * within one.
  */
 export function parseWithParts(text: string, ...names: readonly string[]): unknown {
-  JSON.parse(text); // (json.T1)
+  return parseAround(text, names, (part) => new JsonPart(part));
+}
+
+/** The same, but only long arrays and objects become parts, which saves building their values. */
+export function parseWithLongParts(text: string, ...names: readonly string[]): unknown {
+  const isLong = (part: string) => part.length >= LONG_CHARS_MIN && "[{".includes(part[0]!);
+  return parseAround(text, names, (part) => isLong(part) ? new JsonPart(part) : JSON.parse(part));
+}
+
+/** `text`, which may be invalid, with a number in the place of each member that has one of these `names`. */
+export function withoutMembers(text: string, names: readonly string[]): string {
+  return cutMembers(text, names).rest;
+}
+
+function parseAround(text: string, names: readonly string[], read: (part: string) => unknown) {
+  assertJson(text); // (json.T1)
   const { rest, parts } = cutMembers(text, names);
   const value: unknown = JSON.parse(rest);
   // A reviver would take ten times as long.
@@ -45,7 +64,7 @@ export function parseWithParts(text: string, ...names: readonly string[]): unkno
     const members = holder as Record<string, unknown>;
     for (const name of names) {
       const part = typeof members[name] === "number" ? parts[members[name]] : undefined;
-      if (part !== undefined) members[name] = new JsonPart(part);
+      if (part !== undefined) members[name] = read(part);
     }
   }
   return value;
@@ -90,20 +109,14 @@ export function itemTexts(text: string): string[] {
   throw new SyntaxError(`Expected ',' or ']' after array element in JSON at position ${at}`);
 }
 
-function behindBlanks(text: string, start: number): number {
-  let at = start;
-  while (" \t\n\r".includes(text[at] ?? "x")) at++;
-  return at;
-}
-
 /** The end of the value that begins at `start`. */
 function valueEnd(text: string, start: number): number {
   let depth = 0;
   for (let at = start; at < text.length; at++) {
-    const character = text[at]!;
-    if (character === '"') at = stringEnd(text, at);
-    else if (character === "{" || character === "[") depth++;
-    else if (character === "}" || character === "]") depth--;
+    const unit = unitAt(text, at);
+    if (unit === 0x22) at = stringEnd(text, at);
+    else if (unit === 0x7b || unit === 0x5b) depth++;
+    else if (unit === 0x7d || unit === 0x5d) depth--;
     else if (depth === 0) {
       BEHIND_VALUE.lastIndex = at;
       return BEHIND_VALUE.exec(text)!.index;

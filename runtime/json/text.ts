@@ -65,6 +65,8 @@ export interface Spelling {
   readonly number: (number: number) => string;
   /** Writes numbers that JavaScript cannot represent; only needed for what `parse` returns. */
   readonly written?: (number: WrittenNumber) => string;
+  /** The canonical JSON of a part, if it is known already. */
+  readonly known?: (part: JsonPart) => string | undefined;
 }
 
 /**
@@ -74,7 +76,9 @@ export interface Spelling {
 export function canonicalJson(value: unknown, spelling: Spelling): string {
   if (typeof value === "number") return spelling.number(value);
   if (typeof value !== "object" || value === null) return JSON.stringify(value);
-  if (value instanceof JsonPart) return canonicalJson(spelling.parse(value.text), spelling);
+  if (value instanceof JsonPart) {
+    return spelling.known?.(value) ?? canonicalJson(spelling.parse(value.text), spelling);
+  }
   if (isWrittenNumber(value)) return spelling.written?.(value) ?? value.rawJSON;
   if (Array.isArray(value)) return `[${value.map((item) => canonicalJson(item, spelling)).join()}]`;
   const entries = Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)).map(([key, part]) =>

@@ -1,6 +1,7 @@
 /** Idle connections behind a firewall that forgets them, and those of a client that has vanished. */
 import assert from "node:assert/strict";
 import { serveGateway } from "../../gateway/serve.ts";
+import { systemClock } from "../../runtime/system/system_clock.ts";
 import { readKeyPair } from "../../runtime/files/credentials_driver.ts";
 import { isInstalled } from "../../tools/programs.ts";
 import { Authority } from "../support/authority.ts";
@@ -70,6 +71,7 @@ Deno.test(
       return new Response("answered");
     };
     const served = serveGateway({ fetch, stop: () => Promise.resolve() }, {
+      clock: systemClock,
       host: network.gateway,
       port: 0,
       onClosed() {},

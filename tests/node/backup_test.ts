@@ -94,6 +94,7 @@ Deno.test("a download that nobody reads doesn't keep the server from stopping", 
   const endless = new ReadableStream({ pull: (stream) => stream.enqueue(new Uint8Array(1e6)) });
   const gateway = { fetch: () => new Response(endless), stop: () => Promise.resolve() };
   const served = serveGateway(gateway, {
+    clock: systemClock,
     host: "127.0.0.1",
     port: 0,
     stopGraceMs: 1,

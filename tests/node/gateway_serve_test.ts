@@ -4,6 +4,7 @@ import { fileURLToPath } from "node:url";
 import { eventResponse, EventStream } from "../../gateway/events/event_streams.ts";
 import { StreamReader } from "../../gateway/testing/setup.ts";
 import { serveGateway } from "../../gateway/serve.ts";
+import { systemClock } from "../../runtime/system/system_clock.ts";
 import { rawExchange, startServer } from "./gateway_server.ts";
 import { HANGS_AFTER_MS, pause } from "../support/eventually.ts";
 
@@ -46,6 +47,7 @@ Deno.test("an event stream can be ended just as its client disconnects", async (
   let stream!: EventStream;
   const fetch = () => eventResponse((stream = new EventStream(String, 1)).body);
   const served = serveGateway({ fetch, stop: () => Promise.resolve() }, {
+    clock: systemClock,
     host: "127.0.0.1",
     port: 0,
     onClosed() {},
@@ -164,7 +166,7 @@ Deno.test("serveGateway() reports which address is in use, and the remedy", asyn
   const port = first.served.port;
   const gateway = { fetch: () => new Response(), stop: () => Promise.resolve() };
   assert.throws(
-    () => serveGateway(gateway, { host: "127.0.0.1", port, onClosed() {} }),
+    () => serveGateway(gateway, { clock: systemClock, host: "127.0.0.1", port, onClosed() {} }),
     new RegExp(`127\\.0\\.0\\.1:${port}.*--http`),
   );
 });

@@ -40,7 +40,13 @@ export function startServer(
       void logged.push(`${level} ${text} ${JSON.stringify(redact(fields))}`),
     ...options,
   });
-  const served = serveGateway(gateway, { host: "127.0.0.1", port: 0, stopGraceMs, onClosed() {} });
+  const served = serveGateway(gateway, {
+    clock: systemClock,
+    host: "127.0.0.1",
+    port: 0,
+    stopGraceMs,
+    onClosed() {},
+  });
   return {
     jobs,
     schedules,

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { SILENT_MS } from "../../executor/silent_fetches.ts";
 import { serveGateway } from "../../gateway/serve.ts";
+import { systemClock } from "../../runtime/system/system_clock.ts";
 import { readKeyPair } from "../../runtime/files/credentials_driver.ts";
 import { performExchange } from "../../runtime/http/http_request.ts";
 import { PROBE_EVERY_MS } from "../../runtime/http/keep_alive_driver.ts";
@@ -79,7 +80,13 @@ Deno.test(
     const gateway = { fetch: () => new Response(), stop: () => Promise.resolve() };
     // Another server of the process comes first.
     await using _other = silentServer();
-    const served = serveGateway(gateway, { host: "127.0.0.1", port: 0, tls, onClosed() {} });
+    const served = serveGateway(gateway, {
+      clock: systemClock,
+      host: "127.0.0.1",
+      port: 0,
+      tls,
+      onClosed() {},
+    });
     await using _ = { [Symbol.asyncDispose]: served.stop };
     for (const isRenewed of [false, true]) {
       if (isRenewed) await served.renew(tls);

@@ -28,6 +28,11 @@ export class CollectedResponse implements BulkReport {
     private readonly listed = { jobs: BULK_JOBS_LISTED_MAX, errors: BULK_ERRORS_LISTED_MAX },
   ) {}
 
+  /** False: further problems are only counted. */
+  get listsErrors(): boolean {
+    return this.#errors.length < this.listed.errors;
+  }
+
   accepted(index: number, id: string, warnings: readonly string[]): void {
     if (this.#jobs.length >= this.listed.jobs) return;
     const told = warnings.length > 0 && this.#warned++ < this.listed.errors;
@@ -39,7 +44,7 @@ export class CollectedResponse implements BulkReport {
       this.#onlyFaults = false;
     }
     if (problem.status === 504) this.#unknown = problem;
-    if (this.#errors.length < this.listed.errors) this.#errors.push({ index, problem });
+    if (this.listsErrors) this.#errors.push({ index, problem });
   }
 
   /** The answer. When nothing was accepted for faults of ours alone, it is that fault: try again. */

@@ -7,10 +7,12 @@
  * Invariants: submit.K1. At most `inFlightMax` submissions are under way, and about `BULK_IN_FLIGHT_CHARS_MAX`;
  * none is added while the memory budget has no room.
  * submit.K2. Every item is reported once, with
- * its index in the source. submit.K3. A bad item harms no other.
+ * its index in the source. submit.K3. A bad item harms no other. submit.K4. The source also waits when its pacer says so,
+ * whatever becomes of the items.
  * @module
  */
 import { type Claim, SMALL_BYTES } from "../../../runtime/memory/budget.ts";
+import type { Pacer } from "../../../runtime/pacer.ts";
 import { Problem } from "../../http/problem.ts";
 import { BULK_IN_FLIGHT_CHARS_MAX } from "../../limits.ts";
 import { jobWarnings, type Sender } from "../../schemas/request_warnings.ts";
@@ -63,6 +65,7 @@ export class BulkRun<Job> {
       readonly report: BulkReport;
       readonly sender: Sender;
       readonly inFlightMax: number;
+      readonly pacer: Pacer;
       /** Counts the submissions under way; absent: their source is counted as a whole. */
       readonly claim?: Claim | undefined;
     },
@@ -73,8 +76,13 @@ export class BulkRun<Job> {
     return this.#count;
   }
 
-  /** Takes the next item. A promise means: wait for it before the next one (submit.K1). */
+  /** Takes the next item. A promise means: wait for it before the next one (submit.K1, submit.K4). */
   add(item: BulkItem | Problem): Promise<void> | undefined {
+    const { pacer } = this.options;
+    return this.#take(item)?.then(() => pacer.pause()) ?? pacer.pause();
+  }
+
+  #take(item: BulkItem | Problem): Promise<void> | undefined {
     const index = this.#count++;
     if (item instanceof Problem) return void this.#settle(index, item);
     const { value, chars = 0 } = item;

@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import { Pacer } from "../../../runtime/pacer.ts";
+import { VirtualClock } from "../../../runtime/testing/virtual_clock.ts";
 import { Problem } from "../../http/problem.ts";
 import { BULK_IN_FLIGHT_CHARS_MAX } from "../../limits.ts";
 import { flushPromises } from "../../testing/setup.ts";
@@ -16,6 +18,7 @@ function setup(inFlightMax: number) {
   const run = new BulkRun({
     sender: {},
     inFlightMax,
+    pacer: new Pacer(new VirtualClock()),
     read: (value) => value,
     submit: (values, tell) => {
       lists.push(values);
@@ -69,6 +72,7 @@ Deno.test("CollectedResponse bounds its lists and keeps its counts", async () =>
     submit: (ids, tell) => ids.forEach((id, at) => tell(at, id)),
     report: answer,
     inFlightMax: 10,
+    pacer: new Pacer(new VirtualClock()),
   });
   for (const value of ["a", "bad", "b", "bad", "c"]) run.add({ value });
   await run.settled();

@@ -1,21 +1,23 @@
 /**
  * JsonArray: the jobs of a body that is one JSON array.
  *
- * Its items are counted before anything is parsed. An array that would take too much memory as a whole is parsed one
- * job at a time, after each has been checked for its syntax: nothing is accepted of a body that is not JSON.
+ * Its items are counted before anything is parsed. A large array is parsed a piece at a time, after each has been
+ * checked for its syntax: nothing is accepted of a body that is not JSON.
  * @module
  */
-import { itemTexts } from "../../../runtime/json/part.ts";
-import { scanJson } from "../../../runtime/json/scan.ts";
+import { type Piece, piecesOf } from "../../../runtime/json/pieces.ts";
+import { type JsonScan, scanJson } from "../../../runtime/json/scan.ts";
+import { assertJson } from "../../../runtime/json/syntax.ts";
 import { isDeeper } from "../../../runtime/json/text.ts";
+import type { Pacer } from "../../../runtime/pacer.ts";
 import { depthProblem, parseScanned, syntaxProblem, valuesProblem } from "../../http/body.ts";
 import { invalid, Problem } from "../../http/problem.ts";
 import {
-  ARRAY_VALUES_MAX,
   BULK_DEPTH_MAX,
   BULK_ITEMS_MAX,
   JSON_DEPTH_MAX,
   JSON_VALUES_MAX,
+  PARSED_AT_ONCE_VALUES_MAX,
 } from "../../limits.ts";
 import type { BulkItem } from "./bulk_run.ts";
 
@@ -32,14 +34,34 @@ const TOO_DEEP = invalid([{
   message: `must be nested at most ${JSON_DEPTH_MAX} levels deep`,
 }]);
 
+type Items = Iterable<BulkItem | Problem>;
+
 /** The items, or what is wrong with the whole. A job that is too deep or too large spoils only itself. */
-export function arrayItems(text: string): Iterable<BulkItem | Problem> | Problem {
+export async function arrayItems(text: string, pacer: Pacer): Promise<Items | Problem> {
+  await pacer.pause();
   const scan = scanJson(text);
   const tooDeep = depthProblem(scan, BULK_DEPTH_MAX);
   if (tooDeep !== null) return tooDeep;
   const isArray = /^\s*\[/.test(text);
   if (scan.outerCommas >= BULK_ITEMS_MAX) return isArray ? TOO_MANY : NO_ARRAY;
-  if (scan.values > ARRAY_VALUES_MAX) return isArray ? oneAtATime(text) : NO_ARRAY;
+  if (scan.values <= PARSED_AT_ONCE_VALUES_MAX) return itemsAtOnce(text, scan);
+  if (!isArray) return NO_ARRAY;
+  const pieces: Piece[] = [];
+  try {
+    await pacer.pause();
+    for (const piece of piecesOf(text)) {
+      await pacer.pause();
+      assertJson(piece.long ?? piece.text);
+      pieces.push(piece);
+    }
+  } catch (error) {
+    return syntaxProblem(error);
+  }
+  await pacer.pause();
+  return itemsInPieces(pieces);
+}
+
+function itemsAtOnce(text: string, scan: JsonScan): Items | Problem {
   const parsed = parseScanned(text, scan);
   if (parsed instanceof Problem) return parsed;
   if (!Array.isArray(parsed.value)) return NO_ARRAY;
@@ -50,23 +72,18 @@ export function arrayItems(text: string): Iterable<BulkItem | Problem> | Problem
   );
 }
 
-function oneAtATime(text: string): Iterable<BulkItem | Problem> | Problem {
-  let items: readonly string[];
-  try {
-    items = itemTexts(text);
-  } catch (error) {
-    return syntaxProblem(error);
-  }
-  for (const item of items) {
-    const scan = scanJson(item);
-    const parsed = scan.values > JSON_VALUES_MAX ? null : parseScanned(item, scan, JSON.parse);
-    if (parsed instanceof Problem) return parsed;
-  }
-  return items.values().map((item) => {
-    const scan = scanJson(item);
+/** The pieces are valid JSON, and each is let go when its items are taken. */
+function* itemsInPieces(pieces: Piece[]): Items {
+  for (let piece; (piece = pieces.shift()) !== undefined;) {
+    const { text, long } = piece;
+    const scan = scanJson(long ?? text);
+    if (long === undefined) {
+      yield* itemsAtOnce(text, scan) as Items;
+      continue;
+    }
     const parsed = scan.depth > JSON_DEPTH_MAX
       ? TOO_DEEP
-      : valuesProblem(scan, JSON_VALUES_MAX) ?? parseScanned(item, scan);
-    return parsed instanceof Problem ? parsed : { ...parsed, chars: item.length };
-  });
+      : valuesProblem(scan, JSON_VALUES_MAX) ?? parseScanned(long, scan);
+    yield parsed instanceof Problem ? parsed : { ...parsed, chars: long.length };
+  }
 }

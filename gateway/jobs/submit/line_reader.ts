@@ -5,6 +5,7 @@
  * too long, or a node that stops, ends the reading; what was accepted stays accepted.
  * @module
  */
+import type { Pacer } from "../../../runtime/pacer.ts";
 import { decodeUtf8, parseJson } from "../../http/body.ts";
 import type { Deadlines } from "../../http/deadlines.ts";
 import { Problem } from "../../http/problem.ts";
@@ -17,6 +18,8 @@ import { type Line, LineSplitter } from "./line_splitter.ts";
 export interface LineOptions {
   readonly run: Pick<BulkRun<unknown>, "add">;
   readonly lineBytesMax: number;
+  /** That of the run. */
+  readonly pacer: Pacer;
   /** Watches over the silence between two chunks. */
   readonly idle: Deadlines;
   /** Ends the reading (submit.R2). */
@@ -47,6 +50,8 @@ export async function readLines(
       const read = await reader.read().finally(done);
       if (read.done) break;
       await addLines(splitter.push(read.value), options, end);
+      // A chunk may have no line, and the next one may be at hand.
+      await options.pacer.pause();
     }
     // A line that we cut short ourselves is not a job: it is left to the client to send it again.
     if (cut === undefined) await addLines(splitter.end(), options, end);

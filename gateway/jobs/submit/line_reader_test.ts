@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { Deadlines } from "../../http/deadlines.ts";
 import { flushPromises } from "../../testing/setup.ts";
 import { VirtualClock } from "../../../runtime/testing/virtual_clock.ts";
+import { Pacer } from "../../../runtime/pacer.ts";
 import { BulkRun } from "./bulk_run.ts";
 import { readLines } from "./line_reader.ts";
 
@@ -9,6 +10,7 @@ function setup() {
   const clock = new VirtualClock();
   const told: string[] = [];
   const stop = new AbortController();
+  const pacer = new Pacer(new VirtualClock());
   const run = new BulkRun<string>({
     sender: {},
     read: (value) => JSON.stringify(value),
@@ -18,9 +20,10 @@ function setup() {
       rejected: (index, { kind }) => void told.push(`${index} ${kind}`),
     },
     inFlightMax: 10,
+    pacer,
   });
   const idle = new Deadlines(clock, 1_000);
-  const options = { run, idle, lineBytesMax: 50, stopping: stop.signal };
+  const options = { run, idle, pacer, lineBytesMax: 50, stopping: stop.signal };
   const { readable, writable } = new TransformStream<Uint8Array, Uint8Array>();
   const writer = writable.getWriter();
   writer.closed.catch(() => {});

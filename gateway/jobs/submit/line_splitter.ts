@@ -13,7 +13,18 @@ export type Line = { readonly kind: "line"; readonly bytes: Uint8Array } | {
 };
 
 const NEWLINE = 0x0a;
-const BLANKS: ReadonlySet<number> = new Set([0x20, 0x09, 0x0d]);
+
+function isBlank(byte: number | undefined): boolean {
+  return byte === 0x20 || byte === 0x09 || byte === 0x0d;
+}
+
+/** The start of the first line from `start` on that is not blank, or doesn't end in `chunk`. */
+function behindBlankLines(chunk: Uint8Array, start: number): number {
+  for (let at = start;; at++) {
+    if (chunk[at] === NEWLINE) start = at + 1;
+    else if (!isBlank(chunk[at])) return start;
+  }
+}
 
 /** Splits at `\n`. A `\r` before it stays: JSON takes it for space. */
 export class LineSplitter {
@@ -28,7 +39,7 @@ export class LineSplitter {
     let start = 0;
     for (let end = chunk.indexOf(NEWLINE); end !== -1; end = chunk.indexOf(NEWLINE, start)) {
       yield* this.#complete(chunk.subarray(start, end));
-      start = end + 1;
+      start = behindBlankLines(chunk, end + 1);
     }
     yield* this.#hold(chunk.subarray(start));
   }
@@ -45,7 +56,7 @@ export class LineSplitter {
     this.#held = 0;
     const skipped = this.#skipping;
     this.#skipping = false;
-    if (skipped || bytes === undefined || bytes.every((byte) => BLANKS.has(byte))) return;
+    if (skipped || bytes === undefined || bytes.every(isBlank)) return;
     yield { kind: "line", bytes };
   }
 

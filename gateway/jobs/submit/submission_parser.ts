@@ -54,6 +54,8 @@ export interface SubmissionContext {
   /** The same for all tries of a submission. */
   readonly token?: string | undefined;
   readonly isInBatch?: boolean;
+  /** False: nobody will read why it is invalid. */
+  readonly isTold?: boolean;
 }
 
 /** Turns requests into submissions. */
@@ -65,7 +67,7 @@ export class SubmissionParser {
 
   /** One of many; `value` is parsed JSON of bounded depth. */
   parse(value: unknown, context: SubmissionContext): Submission | Problem {
-    const checked = checkJobRequest(value);
+    const checked = checkJobRequest(value, context.isTold);
     if (!checked.ok) return invalid(checked.errors);
     return checked.value.schedule === undefined
       ? this.submission(checked.value, value, context)

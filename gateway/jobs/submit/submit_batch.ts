@@ -11,6 +11,8 @@
 import { hasSignal } from "../../../actors/unique/spec.ts";
 import { z } from "../../../deps.ts";
 import type { Clock } from "../../../runtime/clock.ts";
+import { Pacer } from "../../../runtime/pacer.ts";
+import { prepareFingerprints } from "../../../services/jobs/submit/fingerprint.ts";
 import type { Submission, SubmitOutcome } from "../../../services/jobs/service.ts";
 import { type Audit, originOf } from "../../audit/audit.ts";
 import type { Caller } from "../../auth/access_requirements.ts";
@@ -33,7 +35,7 @@ import { type SubmissionParser, submissionProblem } from "./submission_parser.ts
 
 /** What the route needs. */
 export interface BatchDeps {
-  readonly clock: Pick<Clock, "monotonicMs" | "wallMs">;
+  readonly clock: Clock;
   readonly order: BatchOrder;
   readonly audit: Audit | undefined;
   readonly bodies: BodyReader;
@@ -108,10 +110,14 @@ export function batchRoute(deps: BatchDeps): Route {
     handle: async (request, caller) => {
       const body = await readBody(request, deps);
       if (body instanceof Problem) return body;
+      const pacer = new Pacer(deps.clock);
+      const keyed = body.submissions.filter((item) => item.idempotencyKey !== undefined);
+      const preparing = prepareFingerprints(keyed.map(({ job }) => job), pacer);
+      if (preparing !== undefined) await preparing;
       const isInTurn = body.after === undefined || order.hasBegun(body.after);
       if (isInTurn !== true && !await isInTurn) return { outcomes: [], early: true as const };
       const { traceparent: traceId, "Retry-Age": ageOf } = request.headers;
-      const batch = new Batch(deps, { request, caller, traceId, ageOf, token: body.token });
+      const batch = new Batch(deps, { request, caller, traceId, ageOf, pacer, token: body.token });
       if (body.serial) {
         const most = knowsRepetitions(request.raw.headers, body) ? Infinity : 1;
         return { outcomes: await batch.submitSerially(body.submissions.slice(0, most)) };
@@ -124,6 +130,8 @@ export function batchRoute(deps: BatchDeps): Route {
           refusal = checked instanceof Promise ? await checked : checked;
         }
         batch.add(body.submissions[at]!, refusal);
+        const pause = pacer.pause();
+        if (pause !== undefined) await pause;
       }
       const outcomes = batch.submit();
       if (body.name !== undefined && refusal === null) order.begun(body.name);
@@ -191,6 +199,7 @@ class Batch {
       readonly caller: Caller;
       readonly traceId: string | null;
       readonly ageOf: RetryAges;
+      readonly pacer: Pacer;
       readonly token: string | undefined;
     },
   ) {
@@ -219,7 +228,7 @@ class Batch {
   }
 
   async #addStretch(items: readonly Item[]): Promise<void> {
-    const { caller } = this.asked;
+    const { caller, pacer } = this.asked;
     const stretch = new Stretch(caller.jobs);
     for (let at = this.#outcomes.length; at < items.length; at++) {
       // One that doesn't fit is parsed again in its turn, because that sets its time.
@@ -229,6 +238,8 @@ class Batch {
       const refusal = checked instanceof Promise ? await checked : checked;
       this.#add(items[at]!, refusal ?? submission);
       if (refusal !== null) return;
+      const pause = pacer.pause();
+      if (pause !== undefined) await pause;
     }
   }
 

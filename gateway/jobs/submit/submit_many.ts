@@ -19,6 +19,7 @@ import { z } from "../../../deps.ts";
 import type { JobTrace } from "../../../actors/job/job_trace.ts";
 import type { Clock } from "../../../runtime/clock.ts";
 import type { Claim } from "../../../runtime/memory/budget.ts";
+import { Pacer } from "../../../runtime/pacer.ts";
 import type { Submission } from "../../../services/jobs/service.ts";
 import { type Audit, originOf } from "../../audit/audit.ts";
 import type { Caller } from "../../auth/access_requirements.ts";
@@ -58,6 +59,7 @@ interface Asked extends BulkDeps {
   readonly request: RouteRequest;
   readonly caller: Caller;
   readonly ageOf: RetryAges;
+  readonly pacer: Pacer;
 }
 
 const OPERATION = "submitJobs";
@@ -102,7 +104,8 @@ export function bulkRoute(deps: BulkDeps): Route {
         if (type === LINES) streams.splice(streams.indexOf(name), 1);
         deps.lifecycle.end();
       };
-      const asked = { ...deps, request, caller, ageOf: request.headers["Retry-Age"] };
+      const ageOf = request.headers["Retry-Age"];
+      const asked = { ...deps, request, caller, ageOf, pacer: new Pacer(deps.clock) };
       return await submitMany(asked, { type, done });
     },
   });
@@ -133,7 +136,7 @@ async function submitMany(
 async function collectArray(asked: Asked): Promise<Response | Problem> {
   const bytes = await asked.bodies.bytes(asked.request, asked.bulkBytesMax);
   const text = bytes instanceof Problem ? bytes : decodeUtf8(bytes);
-  const items = text instanceof Problem ? text : arrayItems(text);
+  const items = text instanceof Problem ? text : await arrayItems(text, asked.pacer);
   if (items instanceof Problem) return items;
   const answer = new CollectedResponse();
   const { run, settled } = newRun(asked, answer);
@@ -179,8 +182,8 @@ function streamAnswer(
   });
 }
 
-function lineOptions({ idle, lifecycle, lineBytesMax }: BulkDeps) {
-  return { idle, stopping: lifecycle.stopping, lineBytesMax };
+function lineOptions({ idle, lifecycle, lineBytesMax, pacer }: Asked) {
+  return { idle, pacer, stopping: lifecycle.stopping, lineBytesMax };
 }
 
 function newRun(asked: Asked, answer: BulkReport, claim?: Claim): {
@@ -199,12 +202,14 @@ function newRun(asked: Asked, answer: BulkReport, claim?: Claim): {
         ageS: asked.ageOf(index),
         traceId: sentIn,
         caller: caller.principal,
+        isTold: !(answer instanceof CollectedResponse) || answer.listsErrors,
       });
     },
     submit: (list, tell) => submitter.submit(list, tell),
     report: audited ?? answer,
     sender: senderOf(raw),
     inFlightMax: BULK_IN_FLIGHT_MAX,
+    pacer: asked.pacer,
     claim,
   });
   return { run, settled: () => run.settled().then(() => audited?.flush()) };

@@ -7,6 +7,8 @@
  */
 import { isRemoteControl } from "../../../actors/queue/own_traffic.ts";
 import type { Clock } from "../../../runtime/clock.ts";
+import { Pacer } from "../../../runtime/pacer.ts";
+import { prepareFingerprints } from "../../../services/jobs/submit/fingerprint.ts";
 import type { JobRecord } from "../../../services/jobs/requests.ts";
 import type { Caller } from "../../auth/access_requirements.ts";
 import { admitControl } from "../../auth/control_requests.ts";
@@ -126,6 +128,8 @@ export function submitRoute({ clock, bodies, submissions, ...deps }: SubmitDeps)
       const { "Idempotency-Key": idempotencyKey, Prefer: minimal, traceparent: traceId } = headers;
       const token = headers["Batch-Token"] ?? undefined;
       const context = { token, idempotencyKey, traceId, ageS, caller: caller.principal };
+      const preparing = idempotencyKey !== null && prepareFingerprints([sent], new Pacer(clock));
+      if (preparing) await preparing;
       const submission = submissions.submission(asked.value, sent, context);
       if (submission instanceof Problem) return submission;
       const isControl = submission.naming.kind !== "gated" && isRemoteControl(submission.spec);

@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import { parseJson } from "../../../gateway/http/body.ts";
 import { Problem } from "../../../gateway/http/problem.ts";
-import { fingerprintsOf, isSameRequest } from "./fingerprint.ts";
+import { Pacer } from "../../../runtime/pacer.ts";
+import { SlowClock } from "../../../runtime/testing/slow_clock.ts";
+import { fingerprintsOf, isSameRequest, prepareFingerprints } from "./fingerprint.ts";
 
 const ID = "9007199254740993";
 /** What the release before kept of requests whose payload is `{"id":9007199254740993}`, or `…992`. */
@@ -36,4 +38,15 @@ Deno.test("a request whose numbers were rounded when it was accepted is known ag
   const decimal = "903d5605ba59a049f40fa0046cc0ff020035afd8a604b15c41a4d6925b6972b5";
   assert.ok(isFound(decimal, '{"rate":3.14159265358979323846}'));
   assert.ok(!isFound(decimal, '{"rate":3.14159265358979423846}'));
+});
+
+Deno.test("a request has the same fingerprints when they were prepared", async () => {
+  for (const last of ["1.0", "12345678901234567890", "1e400"]) {
+    const payload = `[${'{"b":1.50,"a":2},'.repeat(5_000)}${last}]`;
+    const request = requestOf(payload);
+    const preparing = prepareFingerprints([request], new Pacer(new SlowClock()));
+    assert.ok(preparing instanceof Promise);
+    await preparing;
+    assert.deepEqual(fingerprintsOf(request), fingerprintsOf(requestOf(payload)));
+  }
 });
