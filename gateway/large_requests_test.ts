@@ -14,8 +14,8 @@ const fields = (count: number) =>
 
 async function turnsOf(route: string, request: TestRequest) {
   const clock = new SlowClock();
-  const answer = await setup({ clock }).ask(route, request);
-  assert.ok(answer.status < 300, answer.text);
+  const answer = await setup({ clock }).fetch(route, request);
+  assert.ok(answer.ok, await answer.text());
   return clock.turns;
 }
 
@@ -64,7 +64,7 @@ Deno.test("the fingerprint of a large payload lets the event loop turn", async (
     ["POST /jobs/batch", { body: { submissions: [{ job, idempotencyKey: "k" }] } }],
     ["POST /flow", { body: { jobs: [{ job }] }, headers }],
   ];
-  for (const [route, request] of requests) assert.ok(await turnsOf(route, request) > 10, route);
+  for (const [route, request] of requests) assert.ok(await turnsOf(route, request) > 3, route);
 });
 
 Deno.test("a body of very many values keeps its payloads, and members that only have their name", async () => {

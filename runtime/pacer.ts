@@ -10,7 +10,9 @@
 import type { Clock } from "./clock.ts";
 
 /** How long work keeps the thread before it pauses, ms. */
-export const SLICE_MS = 10;
+export const SLICE_MS = 20;
+/** Not 0: Deno runs dozens of such turns in a row before it looks at its sockets. */
+export const PAUSE_MS = 1;
 
 type PacerClock = Pick<Clock, "monotonicMs" | "after">;
 
@@ -30,7 +32,7 @@ export class Pacer {
     const { clock } = this;
     if (clock.monotonicMs() < this.#sliceEndMs) return undefined;
     const turn = Promise.resolve(lastTurns.get(clock))
-      .then(() => new Promise<void>((resume) => clock.after(0, resume)));
+      .then(() => new Promise<void>((resume) => clock.after(PAUSE_MS, resume)));
     lastTurns.set(clock, turn);
     return turn.then(() => void (this.#sliceEndMs = clock.monotonicMs() + SLICE_MS));
   }

@@ -9,10 +9,9 @@
  * @module
  */
 import { parseExact } from "../../runtime/json/numbers.ts";
-import { parseInPieces } from "../../runtime/json/paced_driver.ts";
+import { pacedJson, parseInPieces } from "../../runtime/json/paced_driver.ts";
 import type { Pacer } from "../../runtime/pacer.ts";
 import { scanJson } from "../../runtime/json/scan.ts";
-import { writesMoreThan } from "../../runtime/json/text.ts";
 import { type Claim, SMALL_BYTES } from "../../runtime/memory/budget.ts";
 import { NO_MEMORY } from "../http/request_memory.ts";
 import { GATEWAY_LIMITS, GRAPHQL_READ_BYTES_MAX } from "../limits.ts";
@@ -124,18 +123,15 @@ export class InternalClient {
 
   async #send({ method, path, body, idempotencyKey }: RestRequest): Promise<Response> {
     const { pacer } = this.means;
+    const bytesMax = GATEWAY_LIMITS.bulkBytesMax;
     await pacer.pause();
     // A variable may be used many times.
-    if (writesMoreThan(body, GATEWAY_LIMITS.bulkBytesMax)) {
+    const text = body === undefined ? null : await pacedJson(body, { pacer, bytesMax });
+    if (text === undefined) {
       throw documentError(
-        `the arguments take more than ${
-          GATEWAY_LIMITS.bulkBytesMax / 2 ** 20
-        } MiB: send fewer jobs at once`,
+        `the arguments take more than ${bytesMax / 2 ** 20} MiB: send fewer jobs at once`,
       );
     }
-    await pacer.pause();
-    const text = body === undefined ? null : JSON.stringify(body);
-    await pacer.pause();
     return await this.means.dispatch(
       new Request(new URL(path, this.#origin), {
         method,

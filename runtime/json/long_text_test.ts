@@ -1,10 +1,10 @@
 /** What reads long JSON agrees with what reads short JSON. */
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Pacer } from "../pacer.ts";
 import { SlowClock } from "../testing/slow_clock.ts";
 import { parseExact, withShortestNumbers } from "./numbers.ts";
-import { pacedCanonicalJson, parseInPieces } from "./paced_driver.ts";
+import { pacedCanonicalJson, pacedJson, parseInPieces } from "./paced_driver.ts";
 import { JsonPart } from "./part.ts";
 import { PIECE_CHARS, piecesOf } from "./pieces.ts";
 import { assertJson } from "./syntax.ts";
@@ -59,6 +59,10 @@ Deno.test("JSON that is read and written in pieces has the same value and canoni
   const pacer = new Pacer(new SlowClock());
   const value = await parseInPieces(text, { parse: parseExact, pacer });
   assert.equal(JSON.stringify(value), JSON.stringify(parseExact(text)));
+  const sparse = { value, none: undefined, list: [undefined] };
+  const bytesMax = new TextEncoder().encode(JSON.stringify(sparse)).length;
+  assert.equal(await pacedJson(sparse, { pacer, bytesMax }), JSON.stringify(sparse));
+  assert.equal(await pacedJson(sparse, { pacer, bytesMax: bytesMax - 1 }), undefined);
   const [part, spelling] = [new JsonPart(text), { parse: parseExact, number: JSON.stringify }];
   assert.equal(await pacedCanonicalJson(part, spelling, pacer), canonicalJson(part, spelling));
 });

@@ -8,7 +8,7 @@ import type { JsonPart } from "./part.ts";
 import { PIECE_CHARS, piecesOf } from "./pieces.ts";
 import { stringEnd } from "./scan.ts";
 import { behindBlanks } from "./syntax.ts";
-import { canonicalJson, type Spelling } from "./text.ts";
+import { canonicalJson, type Spelling, utf8Bytes } from "./text.ts";
 
 /** As `parse(text)`, for valid JSON of bounded depth, and a `parse` that reads each value by itself. */
 export async function parseInPieces(
@@ -50,36 +50,62 @@ function define(holder: object, key: string, value: unknown): void {
   });
 }
 
-/** {@link canonicalJson} of a long part, with pauses. */
+/** {@link canonicalJson} of a long part. */
 export async function pacedCanonicalJson(
   part: JsonPart,
   spelling: Spelling,
   pacer: Pacer,
 ): Promise<string> {
   const value = await parseInPieces(part.text, { parse: spelling.parse, pacer });
-  const chunks: string[] = [];
-  const tokens: string[] = [];
-  for (const token of canonicalTokens(value, spelling)) {
-    if (tokens.push(token) < TOKENS_AT_ONCE) continue;
-    chunks.push(tokens.splice(0).join(""));
-    await pacer.pause();
-  }
-  return chunks.join("") + tokens.join("");
+  const tokens = tokensOf(value, {
+    keysOf: (object) => Object.keys(object).sort(),
+    write: (scalar) => canonicalJson(scalar, spelling),
+  });
+  return (await joined(tokens, { pacer, bytesMax: Infinity }))!;
 }
 
-const TOKENS_AT_ONCE = 1_000;
+interface Joining {
+  readonly pacer: Pacer;
+  readonly bytesMax: number;
+}
 
-function* canonicalTokens(value: unknown, spelling: Spelling): Generator<string> {
+/** As `JSON.stringify`, for parsed values. Undefined: it has more than `bytesMax`. Cost: O(`bytesMax`). */
+export function pacedJson(value: unknown, joining: Joining): Promise<string | undefined> {
+  const write = (scalar: unknown) => JSON.stringify(scalar ?? null);
+  return joined(tokensOf(value, { keysOf: Object.keys, write }), joining);
+}
+
+async function joined(tokens: Iterable<string>, { pacer, bytesMax }: Joining) {
+  const pieces: string[] = [];
+  let [piece, bytes] = ["", 0];
+  for (const token of tokens) {
+    if ((piece += token).length < PIECE_CHARS) continue;
+    if ((bytes += utf8Bytes(piece)) > bytesMax) return undefined;
+    pieces.push(piece);
+    piece = "";
+    await pacer.pause();
+  }
+  return bytes + utf8Bytes(piece) > bytesMax ? undefined : pieces.join("") + piece;
+}
+
+interface Writing {
+  readonly keysOf: (object: object) => readonly string[];
+  readonly write: (scalar: unknown) => string;
+}
+
+function* tokensOf(value: unknown, writing: Writing): Generator<string> {
   if (typeof value !== "object" || value === null || isWrittenNumber(value)) {
-    return yield canonicalJson(value, spelling);
+    return yield writing.write(value);
   }
-  const keys = Array.isArray(value) ? undefined : Object.keys(value).sort();
-  const { length } = keys ?? value as unknown[];
-  yield keys ? "{" : "[";
-  for (let at = 0; at < length; at++) {
-    if (at > 0) yield ",";
-    if (keys) yield `${JSON.stringify(keys[at])}:`;
-    yield* canonicalTokens((value as Record<string, unknown>)[keys?.[at] ?? at], spelling);
+  const isArray = Array.isArray(value);
+  let isFirst = true;
+  yield isArray ? "[" : "{";
+  for (const key of isArray ? value.keys() : writing.keysOf(value)) {
+    const member = (value as Record<string, unknown>)[key];
+    if (member === undefined && !isArray) continue;
+    yield (isFirst ? "" : ",") + (isArray ? "" : `${JSON.stringify(key)}:`);
+    yield* tokensOf(member, writing);
+    isFirst = false;
   }
-  yield keys ? "}" : "]";
+  yield isArray ? "]" : "}";
 }

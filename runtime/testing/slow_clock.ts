@@ -4,8 +4,9 @@
  */
 import { setImmediate } from "node:timers";
 import type { Clock, Timer } from "../clock.ts";
+import { PAUSE_MS } from "../pacer.ts";
 
-/** Each look at its monotonic time takes a millisecond. Timers with a delay never fire. */
+/** Each look at its monotonic time takes a millisecond. Timers that are longer than a pause never fire. */
 export class SlowClock implements Clock {
   turns = 0;
   #nowMs = 0;
@@ -19,7 +20,7 @@ export class SlowClock implements Clock {
   }
 
   after(delayMs: number, fire: () => void): Timer {
-    if (delayMs > 0) return { cancel() {} };
+    if (delayMs > PAUSE_MS) return { cancel() {} };
     let isCancelled = false;
     setImmediate(() => {
       this.turns++;
