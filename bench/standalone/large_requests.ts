@@ -99,7 +99,7 @@ const BY_ROUTE: Readonly<Record<string, readonly Row[]>> = {
   ],
   "POST /flow": [
     ["2,000 invalid jobs", 400, () => flow(2_000, UNKNOWN)],
-    ["119,000 invalid dependencies", 400, () => ({
+    ["119,000 invalid dependencies", 422, () => ({
       jobs: [{ job: JOB, dependsOn: list(119_000, () => "a b") }],
     })],
     ["2,000 valid jobs, 10,000 dependencies", 202, () => flow(2_000, JOB)],

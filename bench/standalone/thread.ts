@@ -31,7 +31,7 @@ export async function measureThread(): Promise<string[]> {
 }
 
 /** Sends the request, and probes the node meanwhile. */
-export async function rowOf(
+async function rowOf(
   { url, pid }: Pick<NodeProcess, "url" | "pid">,
   { route, what, status, body, headers }: LargeRequest,
 ): Promise<string> {

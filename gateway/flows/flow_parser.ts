@@ -164,8 +164,15 @@ function retentionErrorsOf(
 /** The refusal of a flow that is too large to be looked at further; null when it is not. */
 function flowSizeProblem(value: unknown): Problem | null {
   const jobs = (value as { jobs?: unknown } | null)?.jobs;
-  if (!Array.isArray(jobs) || jobs.length <= FLOW_NODES_MAX) return null;
-  const message = `must be at most ${FLOW_NODES_MAX} jobs; there are ${jobs.length}`;
+  if (!Array.isArray(jobs)) return null;
+  if (jobs.length > FLOW_NODES_MAX) {
+    const message = `must be at most ${FLOW_NODES_MAX} jobs; there are ${jobs.length}`;
+    return flowProblem([{ path: "jobs", message }]);
+  }
+  const count = jobs.map((node) => node?.dependsOn).filter(Array.isArray)
+    .reduce((sum, parents) => sum + parents.length, 0);
+  if (count <= FLOW_EDGES_MAX) return null;
+  const message = `must have at most ${FLOW_EDGES_MAX} dependencies in all; there are ${count}`;
   return flowProblem([{ path: "jobs", message }]);
 }
 
@@ -191,11 +198,6 @@ function shapeOf(
     edges: edgesOf(dependsOn, { path: `jobs[${at}].dependsOn`, places, onFailure, errors }),
   }));
   if (errors.length > 0) return flowProblem(errors);
-  const count = nodes.reduce((sum, { edges }) => sum + edges.length, 0);
-  if (count > FLOW_EDGES_MAX) {
-    const message = `must have at most ${FLOW_EDGES_MAX} dependencies in all; there are ${count}`;
-    return flowProblem([{ path: "jobs", message }]);
-  }
   const ring = cycleOf(nodes);
   return ring === null ? nodes : flowProblem([{ path: "jobs", message: cycleText(ring) }]);
 }

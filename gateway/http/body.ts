@@ -12,10 +12,10 @@
 import { Buffer } from "node:buffer";
 import type { Clock } from "../../runtime/clock.ts";
 import {
+  hasMoreCommas,
   JsonPart,
   parseWithLongParts,
   parseWithParts,
-  withoutMembers,
 } from "../../runtime/json/part.ts";
 import { parseInPieces } from "../../runtime/json/paced_driver.ts";
 import { type JsonScan, scanJson } from "../../runtime/json/scan.ts";
@@ -274,11 +274,11 @@ export function parseScanned(text: string, scan: JsonScan, reading: Reading = {}
 /** Refuses what `check` would, but before the long work of parsing it; null for any other text. */
 function crowdedProblem(
   text: string,
-  { commas }: JsonScan,
+  { values }: JsonScan,
   { valueFields = VALUE_FIELDS }: Reading,
 ): Problem | null {
-  const isCrowded = commas > CHECKED_VALUES_MAX &&
-    scanJson(withoutMembers(text, valueFields)).commas > CHECKED_VALUES_MAX;
+  const isCrowded = values > CHECKED_VALUES_MAX &&
+    hasMoreCommas(text, CHECKED_VALUES_MAX, valueFields);
   return isCrowded ? invalid(TOO_MANY_VALUES.errors) : null;
 }
 

@@ -47,9 +47,20 @@ export function parseWithLongParts(text: string, ...names: readonly string[]): u
   return parseAround(text, names, (part) => isLong(part) ? new JsonPart(part) : JSON.parse(part));
 }
 
-/** `text`, which may be invalid, with a number in the place of each member that has one of these `names`. */
-export function withoutMembers(text: string, names: readonly string[]): string {
-  return cutMembers(text, names).rest;
+/** Tells whether `text`, which may be invalid, has more than `max` commas outside of the members with these `names`. */
+export function hasMoreCommas(text: string, max: number, names: readonly string[]): boolean {
+  const keys = names.map((name) => JSON.stringify(name));
+  let commas = 0;
+  for (let at = 0; at < text.length && commas <= max; at++) {
+    const unit = unitAt(text, at);
+    if (unit === 0x2c) commas++;
+    if (unit !== 0x22) continue;
+    const isNamed = keys.some((key) => text.startsWith(key, at));
+    at = stringEnd(text, at);
+    const colon = behindBlanks(text, at + 1);
+    if (isNamed && text[colon] === ":") at = valueEnd(text, behindBlanks(text, colon + 1)) - 1;
+  }
+  return commas > max;
 }
 
 function parseAround(text: string, names: readonly string[], read: (part: string) => unknown) {

@@ -12,8 +12,6 @@ export interface JsonScan {
   readonly depth: number;
   /** About how many values it holds: its commas, arrays and objects. Parsed, each takes some 30 bytes. */
   readonly values: number;
-  /** Its commas: fewer than its values. */
-  readonly commas: number;
   /** The commas in the outermost array or object: one less than its items. */
   readonly outerCommas: number;
   /** JavaScript writes every number as it stands there: `JSON.stringify(JSON.parse(text))` changes none. */
@@ -42,8 +40,7 @@ export const DIGITS_SAFE = 15;
 export function scanJson(text: string): JsonScan {
   let depth = 0;
   let deepest = 0;
-  let containers = 0;
-  let commas = 0;
+  let values = 0;
   let outerCommas = 0;
   let hasPlainNumbers = true;
   let mayLoseDigits = false;
@@ -56,10 +53,10 @@ export function scanJson(text: string): JsonScan {
       at = stringEnd(text, at);
       if (isNumeric) mayLoseOrder ||= isColonNext(text, at + 1);
     } else if (unit === 0x7b || unit === 0x5b) {
-      containers++;
+      values++;
       if (++depth > deepest) deepest = depth;
     } else if (unit === COMMA) {
-      commas++;
+      values++;
       if (depth === 1) outerCommas++;
     } else if (unit === 0x7d || unit === 0x5d) {
       depth--;
@@ -74,16 +71,7 @@ export function scanJson(text: string): JsonScan {
       at = end - 1;
     }
   }
-  const values = containers + commas;
-  return {
-    depth: deepest,
-    values,
-    commas,
-    outerCommas,
-    hasPlainNumbers,
-    mayLoseDigits,
-    mayLoseOrder,
-  };
+  return { depth: deepest, values, outerCommas, hasPlainNumbers, mayLoseDigits, mayLoseOrder };
 }
 
 /** The index of the quote that ends the string beginning at `start`; the text's end if there is none. */
