@@ -90,3 +90,28 @@ Deno.test("jobs beyond the listed errors are still checked, and the listed ones 
   assert.deepEqual([told.accepted, told.rejected], [1, BULK_ERRORS_LISTED_MAX + 5]);
   assert.match(told.errors.at(-1)!.detail, /did you mean payload/);
 });
+
+Deno.test("a large variable of GraphQL is checked with pauses, and gives what a small one gives", async () => {
+  const query = "mutation($jobs: [JobInput!]!) { submitJobs(jobs: $jobs) { accepted } }";
+  const job = { name: "a", tags: "one", payload: fields(600) };
+  const { ask, jobs } = setup();
+  const valid = await ask("POST /graphql", { body: { query, variables: { jobs: job } } });
+  assert.deepEqual(valid.json, { data: { submitJobs: { accepted: 1 } } });
+  const { spec } = [...jobs.records.values()][0]!.job;
+  assert.deepEqual([spec.tags, spec.payload], [["one"], JSON.stringify(job.payload)]);
+  const wrong: [job: unknown, message: RegExp][] = [
+    [{ name: 7 }, /"\$jobs\[500\]\.name" .*String/],
+    [{ ...job, name: undefined }, /"\$jobs\[500\]\.name" .*non-null/],
+    [{ ...job, data: 1 }, /"\$jobs\[500\]" .*no field \\?"data/],
+    [null, /"\$jobs\[500\]" .*non-null/],
+  ];
+  for (const [last, message] of wrong) {
+    const clock = new SlowClock();
+    const body = { query, variables: { jobs: [...copies({ name: "a" }), last] } };
+    const { ask, jobs } = setup({ clock });
+    const { status, json } = await ask("POST /graphql", { body });
+    assert.deepEqual([status, jobs.records.size], [400, 0]);
+    assert.match((json["errors"] as Error[])[0]!.message, message);
+    assert.ok(clock.turns >= ITEMS / SLICE_MS - 1);
+  }
+});

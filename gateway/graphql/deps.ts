@@ -5,13 +5,21 @@
  */
 export { createSchema, createYoga, type Plugin } from "graphql-yoga";
 export {
+  coerceInputValue,
   getIntrospectionQuery,
+  getNullableType,
+  getOperationAST,
   GraphQLError,
   GraphQLScalarType,
+  isInputObjectType,
+  isListType,
+  isNonNullType,
   Kind,
   parse,
   SingleFieldSubscriptionsRule,
+  typeFromAST,
   validate,
+  validateInputValue,
   visit,
 } from "graphql";
 export type {
@@ -19,6 +27,7 @@ export type {
   DocumentNode,
   FieldDefinitionNode,
   FieldNode,
+  GraphQLInputType,
   GraphQLSchema,
   InputValueDefinitionNode,
   OperationDefinitionNode,

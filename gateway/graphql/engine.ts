@@ -17,6 +17,7 @@ import { GRAPHQL_RESPONSE_BYTES_MAX } from "../limits.ts";
 import { complexityError, documentError, TOKENS_MAX } from "./query_complexity.ts";
 import { createSchema, createYoga, GraphQLError, parse } from "./deps.ts";
 import { type DocumentMeans, InternalClient } from "./internal_client.ts";
+import { LARGE_VARIABLES } from "./large_variables.ts";
 import { type DocumentContext, resolvers } from "./resolvers.ts";
 import { SUBSCRIPTION_CONDITIONS } from "./subscription_conditions.ts";
 import { TYPE_DEFS } from "./type_defs.ts";
@@ -53,18 +54,22 @@ export function createEngine(unexpected: (error: unknown, where: string) => void
     logging: false,
     fetchAPI: globalThis,
     // Not by way of the request's text, which is parsed again, and rounded.
-    plugins: [{
-      onParams: ({ params, setParams, context }) => {
-        const { variables } = context as DocumentContext;
-        setParams({ ...params, variables });
+    plugins: [
+      {
+        onParams: ({ params, setParams, context }) => {
+          const { variables } = context as DocumentContext;
+          setParams({ ...params, variables });
+        },
+        onExecutionResult: ({ result, setResult }) => {
+          // A subscription is a stream of small events.
+          if (result === undefined || Symbol.asyncIterator in result) return;
+          if (!writesMoreThan(result, GRAPHQL_RESPONSE_BYTES_MAX)) return;
+          setResult({ data: null, errors: [documentError(TOO_LARGE)] }); // (graphql.N3)
+        },
       },
-      onExecutionResult: ({ result, setResult }) => {
-        // A subscription is a stream of small events.
-        if (result === undefined || Symbol.asyncIterator in result) return;
-        if (!writesMoreThan(result, GRAPHQL_RESPONSE_BYTES_MAX)) return;
-        setResult({ data: null, errors: [documentError(TOO_LARGE)] }); // (graphql.N3)
-      },
-    }, SUBSCRIPTION_CONDITIONS],
+      SUBSCRIPTION_CONDITIONS,
+      LARGE_VARIABLES,
+    ],
   });
   return async ({ variables, ...document }, request, means) => {
     const refused = validationError(document.query);
@@ -79,6 +84,7 @@ export function createEngine(unexpected: (error: unknown, where: string) => void
     const answer = await yoga.fetch(asked, {
       client: new InternalClient(means, request),
       variables: variables ?? {},
+      pacer: means.pacer,
     });
     if (answer.headers.get("content-type")?.split(";")[0]?.endsWith("json")) {
       const { status, headers } = answer;

@@ -2,6 +2,7 @@
  * Resolvers: GraphQL's fields, each by what it asks.
  * @module
  */
+import type { Pacer } from "../../runtime/pacer.ts";
 import { EventParser } from "../../sdk/typescript/client/event_source.ts";
 import { isFinal, type JobStateName } from "../../sdk/typescript/client/shapes.ts";
 import {
@@ -21,6 +22,7 @@ import { JSON_SCALAR } from "./json_scalar.ts";
 /** What a document's fields have in common. */
 export interface DocumentContext {
   readonly client: InternalClient;
+  readonly pacer: Pacer;
   /** The document's, digit by digit. */
   readonly variables: Readonly<Record<string, unknown>>;
 }

@@ -121,7 +121,9 @@ const handlerSchema = z.strictObject({
   for (const { path, message, code } of declaredScheduleErrors({ name, schedule, ...options })) {
     // The name has its own check.
     if (path !== "name") {
-      context.addIssue({ code: "custom", path: path.split("."), message, params: { code } });
+      // The check of a large declaration then ends at this handler.
+      const issue = { path: path.split("."), message, params: { code }, continue: false };
+      context.addIssue({ code: "custom", ...issue });
     }
   }
 });
