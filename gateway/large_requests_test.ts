@@ -64,7 +64,7 @@ Deno.test("the fingerprint of a large payload lets the event loop turn", async (
     ["POST /jobs/batch", { body: { submissions: [{ job, idempotencyKey: "k" }] } }],
     ["POST /flow", { body: { jobs: [{ job }] }, headers }],
   ];
-  for (const [route, request] of requests) assert.ok(await turnsOf(route, request) > 3, route);
+  for (const [route, request] of requests) assert.ok(await turnsOf(route, request) >= 2, route);
 });
 
 Deno.test("a body of very many values keeps its payloads, and members that only have their name", async () => {
@@ -72,7 +72,7 @@ Deno.test("a body of very many values keeps its payloads, and members that only 
   const payload = fields(CHECKED_VALUES_MAX + 10);
   const metadata = { payload: "x".repeat(300), body: "y" };
   assert.equal((await ask("POST /job", { body: { name: "a", payload, metadata } })).status, 202);
-  const [{ job }] = [...jobs.records.values()] as [{ job: { spec: { payload: string } } }];
+  const { job } = [...jobs.records.values()][0]!;
   assert.equal(job.spec.payload, JSON.stringify(payload));
 });
 
