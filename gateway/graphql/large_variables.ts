@@ -4,6 +4,7 @@
  * The executor then gets it as the scalar `JSON`, which it takes as it is. Of an invalid one, the first problem is told.
  * @module
  */
+import { shorten } from "../../runtime/cut.ts";
 import type { Pacer } from "../../runtime/pacer.ts";
 import { ECHO_CHARS_MAX } from "../limits.ts";
 import {
@@ -76,7 +77,7 @@ async function coerced(value: unknown, place: Place): Promise<unknown> {
   const fields = type.getFields();
   const unknown = Object.keys(given).find((name) => !Object.hasOwn(fields, name));
   if (unknown !== undefined) {
-    throw refusal(path, `${type.name} has no field "${unknown.slice(0, ECHO_CHARS_MAX)}".`);
+    throw refusal(path, `${type.name} has no field "${shorten(unknown, ECHO_CHARS_MAX)}".`);
   }
   const object: Record<string, unknown> = Object.create(null);
   for (const { name, type, default: preset } of Object.values(fields)) {
