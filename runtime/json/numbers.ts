@@ -8,7 +8,8 @@
  * Source: the ECMAScript proposal "JSON.parse source text access".
  * @module
  */
-import { DIGITS_SAFE, scanJson, stringEnd } from "./scan.ts";
+import { unitAt } from "../units.ts";
+import { DIGITS_SAFE, isDigit, isPart, scanJson, stringEnd } from "./scan.ts";
 
 /** A number as it stood in JSON text: `JSON.stringify` writes the same characters. */
 export interface WrittenNumber {
@@ -79,17 +80,18 @@ export function parseExact(text: string): unknown {
 export function withShortestNumbers(text: string): string {
   let shortest = "";
   let from = 0;
-  const next = /"|-?\d[\d.eE+-]*/g;
-  for (let found; (found = next.exec(text)) !== null;) {
-    const [written] = found;
-    if (written === '"') {
-      next.lastIndex = stringEnd(text, found.index) + 1;
-      continue;
-    }
-    const read = Number(written);
-    if (!isExact(read, written) || `${read}` === written) continue;
-    shortest += text.slice(from, found.index) + read;
-    from = next.lastIndex;
+  for (let at = 0; at < text.length; at++) {
+    const unit = unitAt(text, at);
+    if (unit === 0x22) at = stringEnd(text, at);
+    if (unit !== 0x2d && !isDigit(unit)) continue;
+    const start = at;
+    while (isDigit(unitAt(text, at + 1))) at++;
+    if (!isPart(unitAt(text, at + 1))) continue;
+    while (isPart(unitAt(text, at + 1))) at++;
+    const written = text.slice(start, at + 1);
+    if (!isExact(Number(written), written)) continue;
+    shortest += text.slice(from, start) + Number(written);
+    from = at + 1;
   }
   return shortest + text.slice(from);
 }

@@ -4,7 +4,7 @@
  * Intuition: a payload belongs to the user, down to its digits and a `12.50`. So its text is cut out before the rest is
  * parsed, at the same cost however many numbers it has. Only white space and needless escapes are removed.
  *
- * Invariant: json.T1. A part is valid JSON: the whole text was checked before anything was cut.
+ * Invariant: json.T1. A part is valid JSON: the whole text is checked before a part is made.
  * @module
  */
 import { parseAsWritten } from "./numbers.ts";
@@ -38,13 +38,17 @@ export class JsonPart {
  * within one.
  */
 export function parseWithParts(text: string, ...names: readonly string[]): unknown {
-  return parseAround(text, names, (part) => new JsonPart(part));
+  assertJson(text); // (json.T1)
+  return parseAround(cutMembers(text, names), names, (part) => new JsonPart(part));
 }
 
 /** The same, but only long arrays and objects become parts, which saves building their values. */
 export function parseWithLongParts(text: string, ...names: readonly string[]): unknown {
   const isLong = (part: string) => part.length >= LONG_CHARS_MIN && "[{".includes(part[0]!);
-  return parseAround(text, names, (part) => isLong(part) ? new JsonPart(part) : JSON.parse(part));
+  const cut = cutMembers(text, names);
+  if (!cut.parts.some(isLong)) return JSON.parse(text);
+  assertJson(text); // (json.T1)
+  return parseAround(cut, names, (part) => isLong(part) ? new JsonPart(part) : JSON.parse(part));
 }
 
 /** Tells whether `text`, which may be invalid, has more than `max` commas outside of the members with these `names`. */
@@ -63,9 +67,11 @@ export function hasMoreCommas(text: string, max: number, names: readonly string[
   return commas > max;
 }
 
-function parseAround(text: string, names: readonly string[], read: (part: string) => unknown) {
-  assertJson(text); // (json.T1)
-  const { rest, parts } = cutMembers(text, names);
+function parseAround(
+  { rest, parts }: ReturnType<typeof cutMembers>,
+  names: readonly string[],
+  read: (part: string) => unknown,
+) {
   const value: unknown = JSON.parse(rest);
   // A reviver would take ten times as long.
   for (const open = [value]; parts.length > 0 && open.length > 0;) {
@@ -81,7 +87,7 @@ function parseAround(text: string, names: readonly string[], read: (part: string
   return value;
 }
 
-/** Cuts the members with these `names` out of valid JSON, and puts the number of each in its place. */
+/** Cuts the members with these `names` out of JSON, and puts the number of each in its place. */
 function cutMembers(text: string, names: readonly string[]) {
   const keys = names.map((name) => JSON.stringify(name));
   const parts: string[] = [];

@@ -92,11 +92,12 @@ function isColonNext(text: string, start: number): boolean {
   return unitAt(text, at) === COLON;
 }
 
-function isDigit(unit: number): boolean {
+export function isDigit(unit: number): boolean {
   return unit >= ZERO && unit <= NINE;
 }
 
-function isPart(unit: number): boolean {
+/** Tells whether a number can have this character. */
+export function isPart(unit: number): boolean {
   return isDigit(unit) || unit === POINT || (unit | 0x20) === LETTER_E || unit === MINUS ||
     unit === PLUS;
 }

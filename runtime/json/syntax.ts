@@ -17,9 +17,18 @@ const ESCAPE = /\\(?:["\\/bfnrt]|u[\da-fA-F]{4})/y;
 
 /** Throws a `SyntaxError` for exactly the texts that `JSON.parse` throws for. Cost: O(length). */
 export function assertJson(text: string): void {
-  if (text.length < WALKED_CHARS_MIN) return void JSON.parse(text);
+  if (text.length < WALKED_CHARS_MIN) JSON.parse(text);
+  else Array.from(checkingJson(text));
+}
+
+/** As {@link assertJson}, but it yields now and then, so that its caller can pause. */
+export function* checkingJson(text: string): Generator<void> {
   const open: number[] = [];
-  for (let at = 0;;) {
+  for (let at = 0, yieldAt = WALKED_CHARS_MIN;;) {
+    if (at > yieldAt) {
+      yieldAt = at + WALKED_CHARS_MIN;
+      yield;
+    }
     if (open.at(-1) === OPEN_OBJECT) {
       at = behind(text, behindBlanks(text, behindString(text, behindBlanks(text, at))), COLON);
     }

@@ -7,7 +7,7 @@
  */
 import { type Piece, piecesOf } from "../../../runtime/json/pieces.ts";
 import { type JsonScan, scanJson } from "../../../runtime/json/scan.ts";
-import { assertJson } from "../../../runtime/json/syntax.ts";
+import { checkingJson } from "../../../runtime/json/syntax.ts";
 import { isDeeper } from "../../../runtime/json/text.ts";
 import type { Pacer } from "../../../runtime/pacer.ts";
 import { depthProblem, parseScanned, syntaxProblem, valuesProblem } from "../../http/body.ts";
@@ -51,7 +51,7 @@ export async function arrayItems(text: string, pacer: Pacer): Promise<Items | Pr
     await pacer.pause();
     for (const piece of piecesOf(text)) {
       await pacer.pause();
-      assertJson(piece.long ?? piece.text);
+      await pacer.map(checkingJson(piece.long ?? piece.text), () => {});
       pieces.push(piece);
     }
   } catch (error) {
