@@ -12,6 +12,8 @@ export interface Timer {
 
 /** The source of time. */
 export interface Clock {
+  /** Only a test moves its time, so work takes none. */
+  readonly isManual?: true;
   /** Milliseconds since 1970, UTC. May jump. */
   wallMs(): number;
   /** Milliseconds since some fixed moment of this process. Never goes back. */

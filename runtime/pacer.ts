@@ -14,7 +14,7 @@ export const SLICE_MS = 20;
 /** Not 0: Deno runs dozens of such turns in a row before it looks at its sockets. */
 export const PAUSE_MS = 1;
 
-type PacerClock = Pick<Clock, "monotonicMs" | "after">;
+type PacerClock = Pick<Clock, "isManual" | "monotonicMs" | "after">;
 
 /** Resolves in the turn of the last one in each line. */
 const lastTurns = new WeakMap<PacerClock, Promise<void>>();
@@ -30,7 +30,7 @@ export class Pacer {
   /** A promise means: wait for it before the next item. */
   pause(): Promise<void> | undefined {
     const { clock } = this;
-    if (clock.monotonicMs() < this.#sliceEndMs) return undefined;
+    if (clock.isManual || clock.monotonicMs() < this.#sliceEndMs) return undefined;
     const turn = Promise.resolve(lastTurns.get(clock))
       .then(() => new Promise<void>((resume) => clock.after(PAUSE_MS, resume)));
     lastTurns.set(clock, turn);

@@ -164,6 +164,7 @@ const BY_ROUTE: Readonly<Record<string, readonly Row[]>> = {
     ["40,000 invalid keys", 400, () => ({ keys: fields(40_000) })],
   ],
   "POST /graphql": [
+    ["the first document, which loads the library", 200, () => ({ query: "{ __typename }" })],
     ["45,000 jobs of a wrong type", 400, () => mutation(list(45_000, () => WRONG))],
     ["50,000 invalid jobs", 200, () => mutation(list(50_000, () => ({ name: "a b" })))],
     ["50,000 valid jobs", 200, () => mutation(list(50_000, () => JOB))],
@@ -173,7 +174,7 @@ const BY_ROUTE: Readonly<Record<string, readonly Row[]>> = {
     [
       "a field 1,900 times",
       200,
-      () => ({ query: `{ jobs(limit: 1) { ${"cursor ".repeat(1_900)}} }` }),
+      () => ({ query: `{ jobs(name: "none") { ${"cursor ".repeat(1_900)}} }` }),
     ],
   ],
   "POST /work": [

@@ -10,6 +10,7 @@ import { VirtualTime } from "../../sim/world/virtual_time.ts";
 
 /** The clock of one test node. */
 export class TestClock implements Clock {
+  readonly isManual = true;
   readonly #time = new VirtualTime();
   #offsetMs: number;
 

@@ -20,6 +20,7 @@ interface Pending {
 }
 
 export class VirtualClock implements Clock {
+  readonly isManual = true;
   #monotonicMs = 0;
   #wallOffsetMs: number;
   readonly #pending = new Heap<Pending>((left, right) =>
