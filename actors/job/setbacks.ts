@@ -4,7 +4,8 @@
  *
  * Attempts keep their numbers: a failure that no longer counts raises `maxAttempts`.
  *
- * Invariants: job.SB1. A setback stops counting only when all steps that it names have succeeded since. One that names
+ * Invariants: job.SB1. A failure or loss stops counting only when all steps that it names have succeeded since, and a
+ * postponement when one has: steps side by side share a rate limit, which lets few through at a time. A setback that names
  * none counts for good. job.SB2. Other steps, checkpoints and cursors change no count, so a job that stores progress and
  * always fails still ends. job.SB3. They are in the job's head, so their size is bounded. Beyond that bound an old one
  * names fewer steps, but never none: it may stop counting early, and never counts for good.
@@ -64,8 +65,13 @@ export function recoveredTimes(
 ): number {
   const ids = new Set(succeeded);
   return setbacks
-    .filter((one) => one.kind === kind && one.steps.every((id) => ids.has(id)))
+    .filter((one) => one.kind === kind && isRecovered(one, ids))
     .reduce((sum, { times }) => sum + times, 0);
+}
+
+function isRecovered({ kind, steps }: Setback, succeeded: ReadonlySet<string>): boolean {
+  const hasSucceeded = (id: string) => succeeded.has(id);
+  return kind === "postponement" ? steps.some(hasSucceeded) : steps.every(hasSucceeded);
 }
 
 /** The job after the steps with these ids have succeeded. */
@@ -76,8 +82,8 @@ export function afterRecovery(job: JobState, succeeded: readonly string[] | unde
   const next: Mutable<JobState> = rest;
   const ids = new Set(succeeded);
   const left = setbacks
-    .map((one) => ({ ...one, steps: one.steps.filter((id) => !ids.has(id)) }))
-    .filter(({ steps }) => steps.length > 0);
+    .filter((one) => !isRecovered(one, ids))
+    .map((one) => ({ ...one, steps: one.steps.filter((id) => !ids.has(id)) }));
   if (left.length > 0) next.setbacks = left;
   const failures = timesOf("failure");
   next.maxAttempts += failures;

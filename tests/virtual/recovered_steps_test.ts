@@ -160,6 +160,23 @@ Deno.test("each step has all postponements", async () => {
   }
 });
 
+Deno.test("steps side by side are postponed without limit only while some of them get through", async () => {
+  for (const [blocked, state] of [[null, "completed"], [0, "failed"]] as const) {
+    const sent: number[] = [];
+    const { job } = await jobOf(async (ctx) => {
+      let allowed = 3;
+      const steps = Array.from({ length: 24 }, (_, key) =>
+        ctx.step("send", async () => {
+          await Promise.resolve();
+          return key !== blocked && allowed-- > 0 ? sent.push(key) : ctx.postpone("1s");
+        }, { key }));
+      await Promise.allSettled(steps);
+      await Promise.all(steps);
+    }, { maxPostponements: 2 });
+    assert.deepEqual([job.state, sent.length], [state, blocked === null ? 24 : 23]);
+  }
+});
+
 /** A worker whose attempts each store the steps before the key `at`, begin that one, and then `end`. */
 async function workerEndingIn(keys: readonly number[], { isNamed = true, isLost = false }) {
   const { workerOf, submit, job, pass } = await protocolNode();

@@ -19,7 +19,8 @@ def recover(setbacks: list[Setback], step: Mapping[str, Any]) -> list[str]:
     """Removes the setbacks that the result of this step ends, and returns their kinds."""
     uses = {_use(step), *((name, turn) for name, turn in step.get("inner", ()))}
     for one in setbacks:
-        one.steps -= uses
+        has_passed = one.kind == "postponement" and not one.steps.isdisjoint(uses)
+        one.steps = set() if has_passed else one.steps - uses
     ended: list[str] = [one.kind for one in setbacks if not one.steps]
     setbacks[:] = [one for one in setbacks if one.steps]
     return ended
