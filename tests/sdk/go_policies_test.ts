@@ -6,11 +6,13 @@ const pascalCase = (text: string) => text.replace(/(?:^|-)(\w)/g, (_, one) => on
 
 Deno.test("Go has a constant for each value of a policy", () => {
   const types = read("typescript/client/api_types.ts");
-  const expected = ["backoff", "onConflict", "overlap", "onFailure"].flatMap((field) => {
-    const [, union = ""] = types.match(`readonly ${field}\\??: (".*");`) ?? [];
-    return union.replaceAll('"', "").split(" | ")
-      .map((value) => [pascalCase(`${field}-${value}`), value]);
-  });
+  const expected = ["backoff", "onConflict", "overlap", "onFailure", "exhausted"].flatMap(
+    (field) => {
+      const [, union = ""] = types.match(`readonly ${field}\\??: (".*");`) ?? [];
+      return union.replaceAll('"', "").split(" | ")
+        .map((value) => [pascalCase(`${field}-${value}`), value]);
+    },
+  );
   const found = [...read("go/policies.go").matchAll(/(\w+) += "(.*?)"/g)].map((one) =>
     one.slice(1)
   );

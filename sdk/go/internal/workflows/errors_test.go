@@ -18,7 +18,7 @@ func TestErrorThatPassesADeferredCallIsRetriedOnlyByHand(t *testing.T) {
 		return orrery.Step(ctx, "x", s.failing("x", 1))
 	})
 	s.fails("x, unlock")
-	must(s.job.Retry(t.Context()))
+	s.retryOnly("x")
 	s.completes("x, unlock, x")
 }
 
@@ -67,7 +67,7 @@ func TestErrorOfAGoroutineIsRetriedUnlessAWaitFollowsIt(t *testing.T) {
 				return "", err
 			})
 			s.fails("x, y")
-			must(s.job.Retry(t.Context()))
+			s.retryOnly("x")
 			s.completes("x, y, x")
 		})
 	}
@@ -184,8 +184,8 @@ func TestJobIsRetriedOnlyByHandAfterACompensatingChild(t *testing.T) {
 	})
 	equal(t, s.fails("book, pay, unbook").Error.Message, "declined (not retried: see the job's log)")
 	contains(t, s.log(), `the step "pay" failed, and the handler went on to other steps or waits`)
-	must(s.job.Retry(t.Context()))
-	s.completes("book, pay, unbook, pay")
+	must(s.job.RetryWith(t.Context(), orrery.RetryOptions{FromStep: "book"}))
+	s.completes("book, pay, unbook, book, pay")
 }
 
 func TestReplayThatReturnsAHandledErrorStrays(t *testing.T) {
@@ -255,6 +255,6 @@ func TestHandlerRetriesNoErrorThatItHasBuiltOn(t *testing.T) {
 	})
 	s.fails("quote, guess, pay, apologize")
 	contains(t, s.log(), "Give the step Retry")
-	must(s.job.Retry(t.Context()))
+	s.retryOnly("pay")
 	s.completes("quote, guess, pay, apologize, pay")
 }

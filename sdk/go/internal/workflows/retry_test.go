@@ -39,7 +39,7 @@ func TestHandlerGetsOnlyTheLastErrorWhichIsNotRetried(t *testing.T) {
 		return "", err
 	})
 	equal(t, s.fails("pay, pay, apologize").Attempt, 1)
-	must(s.job.Retry(t.Context()))
+	s.retryOnly("pay")
 	s.completes("pay, pay, apologize, pay, pay")
 }
 

@@ -196,6 +196,11 @@ func (s *scene) fails(effects string) *orrery.Job {
 	return s.ends(orrery.StateFailed, effects)
 }
 
+// retryOnly retries the job past the work that has followed the error of this step.
+func (s *scene) retryOnly(step string) {
+	must(s.job.RetryWith(s.t.Context(), orrery.RetryOptions{FromStep: step, OnlyFailed: true}))
+}
+
 // strays checks that the job meets a mismatch after these effects, and returns its error.
 func (s *scene) strays(effects string) (report *orrery.ErrorReport) {
 	s.t.Helper()
