@@ -4,6 +4,7 @@
  */
 import { namedZone } from "../../actors/schedule/recurrence/zone.ts";
 import { TextError } from "../../runtime/files/text.ts";
+import { checkedSingleUrl } from "../../runtime/store/redis/link/single_url.ts";
 import { queueNameOf } from "../../sdk/typescript/bullmq/names.ts";
 import { nameOf } from "../../sdk/typescript/foreign.ts";
 import { EXIT, type ExitCode, type ProgramPlan } from "../command.ts";
@@ -108,7 +109,7 @@ async function entriesOf(
     case "solid-queue":
       return await solidQueueEntries(text, options);
     case "bullmq":
-      return bullMqEntries(urlOf(text, "redis"), options);
+      return bullMqEntries(new URL(checkedSingleUrl(urlOf(text, "redis").href)), options);
     case "pg-boss":
       return pgBossEntries(urlOf(text, "postgres"), options);
   }

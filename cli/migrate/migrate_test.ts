@@ -75,6 +75,8 @@ Deno.test("import refuses what it cannot read, and repeats no password", async (
       ["", "mysql://a:hunter2@127.0.0.1", /reads files, and URLs/],
       ["", "redis://a:hunter2#@127.0.0.1", /%23 for #/],
       ["", "redis://a:hunter2@127.0.0.1 --source jobs", /the URL does not match --source jobs/],
+      ["", "redis://a:hunter2@127.0.0.1:1?ssl=true", /URL has ssl=true, which contradicts/],
+      ["", "redis://a:hunter2@127.0.0.1:1/staging", /URL has a database that is no number/],
       ["", "a:hunter2@127.0.0.1:1", /give the source as a URL/],
       ["", "password=hunter2 --source pg-boss", /give the source as a URL/],
       ["hunter2", "- --source pg-boss", /URL is invalid/],

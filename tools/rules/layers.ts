@@ -170,6 +170,7 @@ export const LAYERS: readonly Layer[] = [
     mayImport: [
       ...SURFACE,
       "runtime/transport/zmq/key_file.ts",
+      "runtime/store/redis/link/single_url.ts",
       "runtime/store/sqlite/store_file.ts",
       "actors/calendar/*.ts",
       "actors/schedule/recurrence/*.ts",

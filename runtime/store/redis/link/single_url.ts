@@ -102,5 +102,5 @@ export function unknownParameter(name: string, known: readonly string[]): Fault 
 }
 
 function invalid(problem: string): Fault {
-  return new Fault("store.open", "mismatch", { message: `store.url ${problem}` });
+  return new Fault("store.open", "mismatch", { message: `the store's URL ${problem}` });
 }
