@@ -174,7 +174,7 @@ const BY_ROUTE: Readonly<Record<string, readonly Row[]>> = {
     [
       "a field 1,900 times",
       200,
-      () => ({ query: `{ jobs(name: "none") { ${"cursor ".repeat(1_900)}} }` }),
+      () => ({ query: `{ jobs(name: "none", limit: 1) { ${"cursor ".repeat(1_900)}} }` }),
     ],
   ],
   "POST /work": [

@@ -71,17 +71,22 @@ export function graphqlRoute({ clock, unexpected, dispatch, valueBytesMax }: Gra
     },
     handle: async ({ body: { query, variables, operationName }, raw, context, memory }, caller) => {
       if (isObserver(caller.principal)) return needsRead("GraphQL");
+      const pacer = new Pacer(clock);
       // Loaded with the first document: its libraries would make every node start later.
       if (engine === undefined) {
+        await import("./deps.ts");
+        await pacer.pause();
         const { createEngine } = await import("./engine.ts");
+        await pacer.pause();
         engine ??= createEngine(unexpected);
+        await pacer.pause();
       }
       const connection = context.env as Connection | undefined;
       const document = { query, variables, operationName };
       return await engine(document, raw, {
         dispatch: (ask) => dispatch(ask, connection),
         claim: memory.answer,
-        pacer: new Pacer(clock),
+        pacer,
       });
     },
   });
