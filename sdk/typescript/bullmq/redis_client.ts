@@ -152,6 +152,9 @@ function withoutRedis(
         }
         return answer;
       },
+      defineCommand(name: string) {
+        Object.assign(this, { [name]: refuse(name) });
+      },
       info: () => Promise.resolve(NO_INFO),
     },
   );

@@ -138,6 +138,8 @@ Deno.test({
       assert.equal(await client.exists(key("x"), key("y")), 1);
       await assert.rejects(client.exists("own"), { code: "redis" });
       await assert.rejects(client.type(key("repeat")), { code: "redis" });
+      client.defineCommand("one", { numberOfKeys: 0, lua: "return 1" });
+      await assert.rejects(client.one(), { code: "redis" });
     });
   },
 });
