@@ -92,7 +92,10 @@ export class LeftJobs {
   ): Promise<void> {
     for (const job of this.#jobs) {
       const [state, ...effects] = expected(job);
-      const view = await this.client.job(job.id);
+      // A held job is running whenever it is tried again.
+      const view = state === "held"
+        ? await untilEndedOrHeld(this.client, job.id)
+        : await this.client.job(job.id);
       assert.equal(isHeld(view) ? "held" : view.state, state, `${job.id}: ${view.error?.message}`);
       const found = await eventually(async () => {
         const lines = (await workspace.ledger()).filter((line) => line.startsWith(`${job.id} `));
