@@ -169,7 +169,7 @@ export class SimProcess {
     });
     this.system = host.system;
     cluster?.join(this.system);
-    const { dispatcher, attempts, workers, permits } = hostActors({
+    const { dispatcher, attempts, workers, permits, features } = hostActors({
       ...plainAttemptOptions(clock),
       host,
       claimant,
@@ -208,6 +208,8 @@ export class SimProcess {
         return mutation?.signal?.(this.#signal) ?? this.#signal;
       },
     });
+    // This process has no job service, which repairs fan-outs. `--repairs` runs whole nodes.
+    features.flows.repairWith(() => Promise.resolve("left"));
     this.#permits = permits;
     this.#dispatcher = dispatcher;
     this.#attempts = attempts;
