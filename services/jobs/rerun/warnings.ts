@@ -78,7 +78,8 @@ function repairWarningsOf({ entries, cut, repairs }: CutHistory): string[] {
       "To leave one out, cancel it again",
     nested &&
     `the child jobs of these fan-outs keep failed items of their own: ${nested}. ` +
-      "Repair those jobs first, with fromStep and onlyFailed (--from-step, --only-failed)",
+      "Repair those jobs first, with fromStep and onlyFailed (--from-step, --only-failed). " +
+      "That repeats what they have completed after their fan-outs, with new idempotency keys",
     unchecked &&
     `only the first ${HISTORIES_MAX} child jobs of these fan-outs were checked for failed items of their own: ${unchecked}. ` +
       "If others have any, they fail again: then repair those jobs first, with fromStep and onlyFailed (--from-step, --only-failed)",
