@@ -15,7 +15,8 @@ export type Advice =
   /** A plain retry of another job, or of this one's parent or failed child. */
   | { readonly kind: "job"; readonly id: string }
   | { readonly kind: "parent" }
-  | { readonly kind: "child" }
+  /** `repairs`: with a repair of its failed fan-out, if it has one. */
+  | { readonly kind: "child"; readonly repairs: boolean }
   | { readonly kind: "dismiss" }
   /** A rerun of that job, or else of this one. Which one depends on whether `reaction` has undone something. */
   | {
@@ -46,7 +47,8 @@ export function adviceOf(text: string): Advice | undefined {
       (fromStep) =>
         withOptions({ fromStep, ...text.includes("onlyFailed") && { onlyFailed: true } }),
     ],
-    [/retry that child|Re(?:pair|try each of) those jobs/, () => ({ kind: "child" })],
+    [/retry that child|Retry each of those jobs/, () => ({ kind: "child", repairs: false })],
+    [/Repair those jobs/, () => ({ kind: "child", repairs: isTold })],
     [/dismiss its failure/, () => ({ kind: "dismiss" })],
     [/resumeFlow/, () => ({ kind: "resume" })],
     [/(?<!completed; use )fromStart/, () => withOptions({ fromStart: true })],

@@ -47,6 +47,8 @@ export class Operator {
 
   /** What the warning of a job's last retry has advised, for when it fails again. */
   readonly #warned = new Map<string, Exclude<Advice, { kind: "resume" }>>();
+  /** The jobs for whose reruns they await the answers. */
+  readonly #rerunning = new Set<string>();
   /** A bulk retry has warned of some job. */
   #looksCloser = false;
 
@@ -189,7 +191,10 @@ export class Operator {
     const { jobs, reports } = this.options;
     const { name } = jobs.get(id)!;
     reports.note(name, `operator: retries ${name} ${JSON.stringify(body)}`);
+    const isRerun = body.fromStart || body.fromStep !== undefined;
+    if (isRerun) this.#rerunning.add(id);
     const answer = await this.#send<RetryAnswer>(`${pathOf(id)}/retry`, body);
+    if (isRerun) this.#rerunning.delete(id);
     for (const warning of answer?.body.warnings ?? []) {
       reports.note(name, `operator: ${name} warns: ${jobs.named(warning)}`);
       const advice = adviceOf(warning);
@@ -223,16 +228,27 @@ export class Operator {
     }
     if (advice.kind === "parent") return await this.#retry(state.spec.submittedBy!, followed);
     if (advice.kind === "child") {
-      const children = jobs.all.filter((one) =>
-        one.state.spec.submittedBy === id && needsPerson(one.state)
-      );
-      return void await Promise.all(children.map((child) => this.#retry(child.id, followed)));
+      const repair = (child: SeenJob) => {
+        const item = this.#failedChildrenOf(child.id).find((one) => fanOutOfItem(one.id));
+        if (!advice.repairs || item === undefined) return this.#retry(child.id, followed);
+        const body = { fromStep: item.name.replace(/\.\d+$/, ""), onlyFailed: true } as const;
+        return this.#follow(child.id, { kind: "options", body, isTold: true }, followed);
+      };
+      return void await Promise.all(this.#failedChildrenOf(id).map(repair));
     }
+    // Of two reruns at once, the slower one would repeat what the other has done since.
+    if (this.#rerunning.has(id)) return;
     const { fromStep } = advice.body;
     if (advice.isTold) provider.writeOff(name, fromStep);
     // They ask for one rerun of each failure, however often they send that.
     const once = fromStep && { rerunId: `${state.attempts.at(-1)?.finishedAtMs}` };
     await this.#ask(id, { ...advice.body, ...once }, followed);
+  }
+
+  #failedChildrenOf(id: string): SeenJob[] {
+    return this.options.jobs.all.filter(({ state }) =>
+      state.spec.submittedBy === id && needsPerson(state)
+    );
   }
 
   #send<Body>(path: string, body?: object) {
