@@ -13,30 +13,40 @@ export const noEarlyStart: Checker = {
   name: "no-early-start",
   proves:
     "no start is committed more than the arming span ahead of its time, no handler called before it (promise.P4)",
-  watch: ({ fail, ledger, wall }) => ({
-    see: (event) => {
-      if (
-        event.kind === "moved" && event.before && !event.before.job.running &&
-        event.after.job.running
-      ) {
-        const { runAtMs, createdAtMs } = event.before.job;
-        // The clock may have jumped back since the decision: it was right if the time had ever come.
-        // A start in the commit that stores its job was decided before that commit.
-        const decidedMs = event.before.atMs === event.after.atMs ? createdAtMs : 0;
-        const latestMs = Math.max(decidedMs, wall.latestSince(event.before.atMs));
-        const earlyMs = runAtMs - ARM_AHEAD_MS - latestMs;
-        if (earlyMs > 0) fail(event.id, `its start was committed ${earlyMs} ms too early`);
-        if (event.after.job.running.startedAtMs < runAtMs) {
-          fail(event.id, "recorded as started early");
+  watch: ({ fail, ledger, wall }) => {
+    // When each job was stored before its latest commit, which may carry several of its versions.
+    const storedAtMs = new Map<string, number>();
+    return {
+      see: (event) => {
+        if (event.kind === "moved" && event.before && event.before.atMs < event.after.atMs) {
+          storedAtMs.set(event.id, event.before.atMs);
         }
-      } else if (event.kind === "begun") {
-        const { jobId, token } = event.key;
-        const start = startOf(ledger, event.key) ?? ledger.committed(jobId);
-        const earlyMs = (start?.job.runAtMs ?? 0) - wall.nowMs();
-        if (earlyMs > 0) fail(jobId, `${token} began ${earlyMs} ms before its time`);
-      }
-    },
-  }),
+        if (
+          event.kind === "moved" && event.before && !event.before.job.running &&
+          event.after.job.running
+        ) {
+          const { runAtMs, createdAtMs } = event.before.job;
+          // The clock may have jumped back since the decision: it was right if the time had ever come.
+          // A start in the commit that stores its job was decided before that commit.
+          const decidedMs = event.before.atMs === event.after.atMs ? createdAtMs : 0;
+          const latestMs = Math.max(
+            decidedMs,
+            wall.latestSince(storedAtMs.get(event.id) ?? event.before.atMs),
+          );
+          const earlyMs = runAtMs - ARM_AHEAD_MS - latestMs;
+          if (earlyMs > 0) fail(event.id, `its start was committed ${earlyMs} ms too early`);
+          if (event.after.job.running.startedAtMs < runAtMs) {
+            fail(event.id, "recorded as started early");
+          }
+        } else if (event.kind === "begun") {
+          const { jobId, token } = event.key;
+          const start = startOf(ledger, event.key) ?? ledger.committed(jobId);
+          const earlyMs = (start?.job.runAtMs ?? 0) - wall.nowMs();
+          if (earlyMs > 0) fail(jobId, `${token} began ${earlyMs} ms before its time`);
+        }
+      },
+    };
+  },
 };
 
 /** Persist before effects; one order per start; promise promise.P6. */

@@ -48,6 +48,19 @@ Deno.test("no-early-start accepts a start that was in time until the clock was s
   assert.deepEqual(run.failures, []);
 });
 
+Deno.test("no-early-start also accepts that for a start in the commit of another change", () => {
+  for (const [decidedMs, failures] of [[1_000, 0], [1_000 - ARM_AHEAD_MS - 1, 1]] as const) {
+    const run = new CheckerFixture(noEarlyStart);
+    run.insert({ runAtMs: DUE_MS });
+    run.time.nowMs = decidedMs;
+    run.wall.jump(-5_000);
+    run.time.nowMs += 10;
+    run.move({ runAtMs: DUE_MS });
+    run.move(ARMED);
+    assert.equal(run.failures.length, failures);
+  }
+});
+
 Deno.test("started-as-committed accepts one order and one call of the committed attempt", () => {
   const run = new CheckerFixture(startedAsCommitted);
   run.insert();
