@@ -163,6 +163,11 @@ export const CASES: readonly Case[] = [
     "POST /job/{id}/amend with a retention",
     onJob("completed", "POST /job/{id}/amend", { retention: { completed: "1h" } }),
   ),
+  finishes("POST /job/{id}/complete", onJob("failed", "POST /job/{id}/complete", { result: null })),
+  uncounted(
+    "POST /job/{id}/complete with a result",
+    onJob("failed", "POST /job/{id}/complete", { result: LARGE }),
+  ),
   finishes("POST /job/{id}/retry", onJob("failed", "POST /job/{id}/retry")),
   refused(
     "POST /job/{id}/retry with a larger payload",
