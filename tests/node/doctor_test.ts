@@ -129,7 +129,7 @@ Deno.test("doctor names what is wrong with Redis, and writes nothing", {
   await assertNamed({ store: { url }, node }, [
     [/clock: .* s behind/, {}, { wallMs: () => Date.now() - 90_000 }],
     [/no replica/, { store: { url, durability: "replicated" } }],
-    [/^note store: .*sets commandTimeout/m, { store: { url: `${url}?commandTimeout=9000` } }],
+    [/^error store: .* commandTimeout/m, { store: { url: `${url}?commandTimeout=9000` } }],
     [/WRONGPASS/, { store: { url: url.replace("//", "//weak:no@") } }],
     [/NOPERM/, { store: { url: url.replace("//", "//weak:pw@") } }],
     [/node.peer: no other/, { node: { peer: null } }],
