@@ -20,6 +20,7 @@ import {
   WorkAdmission,
 } from "../runtime/wakeups/admission_by_kind.ts";
 import { readsOfWholeLists } from "./job/collect/whole_lists_driver.ts";
+import { withWholeMailboxes } from "./job/waits/whole_mailboxes_driver.ts";
 import { JobEvents } from "./job/events.ts";
 import { outboxBehaviour, type OutboxRoute } from "./outbox/outbox.ts";
 import { OutboxDriver } from "./outbox/outbox_driver.ts";
@@ -67,7 +68,7 @@ export class ActorHost {
     this.store = options.store;
     this.nodes = options.nodes;
     this.#commits = new CommitTimer(options.store, options.clock);
-    const { store } = this.#commits;
+    const store = withWholeMailboxes(this.#commits.store);
     this.system = new NodeSystem({
       ...options,
       store: { ...store, ...readsOfWholeLists(store) },

@@ -43,6 +43,7 @@ export interface ActorsOptions extends
     | "cancelAfterOf"
     | "requiresKey"
     | "mayMarkHandled"
+    | "mayPageSignals"
     | "mayKeepKeys"
     | "failureJobOf"
   >,
@@ -154,6 +155,7 @@ export function hostActors(options: ActorsOptions): NodeActors {
     cancelAfterOf: options.cancelAfterOf,
     requiresKey: options.requiresKey,
     mayMarkHandled: options.mayMarkHandled,
+    mayPageSignals: options.mayPageSignals,
     mayKeepKeys: options.mayKeepKeys,
     failureJobOf: options.failureJobOf,
   };

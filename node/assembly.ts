@@ -160,6 +160,7 @@ export function assemble(options: AssemblyOptions): Assembly {
     requiresKey: ({ name, queue }): boolean =>
       declarations.optionsOf(name, queue)?.requireKey === true,
     mayMarkHandled: () => versions.allows("handledChildren"),
+    mayPageSignals: () => versions.allows("longMailboxes"),
     mayKeepKeys: () => versions.allows("keptKeys"),
     failureJobOf: (failed): Submission | undefined => failureJobOf(failed, submissions.defaults),
     keyRules: {

@@ -44,8 +44,8 @@ export function jobBehaviour(
         : !isSupervisor(job, message)),
     resident: (job) => job.running !== null,
     givesWay: (job) => job.running?.worker !== undefined,
-    // A list with a tail is dear to read, and likely to get further items.
-    isCached: (job) => job.tail !== undefined,
+    // A list with a tail and a long mailbox are dear to read, and likely to get more.
+    isCached: (job) => job.tail !== undefined || job.pages !== undefined,
     wakesSoon: (job) =>
       job.state === "pending"
         ? job.waiting === "handler" || job.turn?.isHeld === false

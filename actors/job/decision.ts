@@ -34,6 +34,7 @@ import { holdOrReleaseChildren } from "./waits/held_parent.ts";
 import { decideSuccessor } from "./waits/key_signals.ts";
 import { BY_MAX_FAILURES, BY_PARENT, withRecheck } from "./waits/outbox.ts";
 import { keepPace } from "./waits/pace.ts";
+import { pageSignals } from "./waits/paging.ts";
 import { routed, withRoutedInserts } from "./worker_lanes.ts";
 
 type Stage = (step: JobStep, change: JobChange, terms: JobTerms) => JobStep;
@@ -106,7 +107,9 @@ export function decide(
   if (before.purged) return step;
   const change = { before, message, context };
   for (let at = 0; at < STAGES.length; at++) step = STAGES[at]!(step, change, terms);
-  return withRecheck(withLogLines(step, change, terms), message, context);
+  // Pages come last, because they need a commit without other lines.
+  step = pageSignals(withLogLines(step, change, terms), change, terms);
+  return withRecheck(step, message, context);
 }
 
 /** Records the user behind a change. */

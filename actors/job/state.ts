@@ -9,7 +9,7 @@ import type { BegunStep } from "./attempt/step_starts.ts";
 import type { JobSpec } from "./spec.ts";
 import type { JobStream } from "./stream/state.ts";
 import type { Traits } from "./submitting/submission.ts";
-import type { JobWaits } from "./waits/state.ts";
+import type { JobWaits, Pages } from "./waits/state.ts";
 
 /** How a recorded attempt ended. */
 export type AttemptEnd = "ok" | "error" | "timeout" | "lost" | "cancelled" | "interrupted";
@@ -186,6 +186,8 @@ export interface JobState {
   readonly run?: number;
   /** Its open list has items that the stored body lacks: the lines of their journal, and the size of the stored list. */
   readonly tail?: { readonly lines: number; readonly storedChars: number } | undefined;
+  /** Where the store has most of its long mailbox (waits/paging.ts). */
+  readonly pages?: Pages;
   /** It was purged: its data is gone, and the row is deleted soon (purge.ts). */
   readonly purged?: true;
   /** A repetition has created it, so its first try may still come (job.TS2). */

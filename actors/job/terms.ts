@@ -16,6 +16,7 @@ import type { StartMessage } from "./messages.ts";
 import type { StartTerms } from "./start.ts";
 import type { KeyRules } from "./submitting/inherited_keys.ts";
 import type { HandledTerms } from "./waits/handled.ts";
+import type { PagingTerms } from "./waits/paging.ts";
 import type { IsForWorkers } from "./worker_lanes.ts";
 
 export interface JobTerms
@@ -25,6 +26,7 @@ export interface JobTerms
     RequiredKeyTerms,
     ReservationTerms,
     HandledTerms,
+    PagingTerms,
     OnFailureTerms,
     EarlyRetryTerms {
   readonly settings: NodeSettings;

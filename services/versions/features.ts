@@ -105,6 +105,14 @@ export const FEATURES = {
       advice: "let these jobs complete, or purge them",
     },
   },
+  longMailboxes: {
+    title: "jobs with many unread signals",
+    stored: {
+      kind: JOB_KIND,
+      preventsRollback: (snapshot) => decodeJob(snapshot).pages !== undefined,
+      advice: "let these jobs read their signals, or use orrery drop-signals",
+    },
+  },
   // The previous release reads the following, but never finishes them. So they need no gate.
   keptSignals: {
     title: "signals that an ended job keeps for the next job of its key",

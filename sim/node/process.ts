@@ -196,6 +196,7 @@ export class SimProcess {
       cancelAfterOf: () => undefined,
       requiresKey: () => false,
       mayMarkHandled: () => true,
+      mayPageSignals: () => true,
       mayKeepKeys: () => true,
       failureJobOf: () => undefined,
       keyRules: {

@@ -118,12 +118,14 @@ export function textOfSignalPlan({ nodes, keys, faults }: SignalPlan): string {
 function drawKey(key: string, random: Random): PlannedKey {
   const atMs = random.int(BEGIN_MS, BEGIN_MS + 3_000);
   const idleMs = random.pick([1, 30, 100, 400]);
+  /** Its mailboxes get long enough for pages. */
+  const hasBursts = random.fork(key).chance(0.3);
   const sending = (): Sending => {
     const route = random.pick(["job", "job", "batch", "serial batch"] as const);
     return {
       pauseMs: random.int(0, random.pick([10, 2 * idleMs, 800])),
       route,
-      count: route === "job" ? 1 : random.int(1, 4),
+      count: route === "job" ? 1 : random.int(1, 4) * (hasBursts ? 6 : 1),
       repeatsAfterMs: random.chance(0.2) ? random.int(0, 3_000) : undefined,
     };
   };

@@ -32,6 +32,7 @@ import { readWaits } from "../waits/state.ts";
 import { annotate, parseAnnotated } from "./annotations.ts";
 import { decodeError, encodeDetails, encodeError } from "./error.ts";
 import { corrupt } from "./fields.ts";
+import { decodePages, encodePages, PAGE_BREAK } from "./pages.ts";
 import { unheardIn, withoutUnheard, withUnheard } from "./unheard.ts";
 import { readKeySignals } from "../waits/key_signal_state.ts";
 
@@ -57,7 +58,7 @@ const ENDS: readonly AttemptEnd[] = ["ok", "error", "timeout", "lost", "cancelle
  * a attempts [number, node, started, finished, end, error] · x missed service levels · n version of the latest news ·
  * g how often it began from the start · z deleted for good · u ids of submitted jobs.
  * o ticket of its ordered key, after a "-" while it is held · y waits and signals (waits/state.ts) · F its upfront flows ·
- * T the tail of its list [lines, stored characters].
+ * T the tail of its list [lines, stored characters] · J the pages of its mailbox (pages.ts).
  * Annotations: P the time of a job that waits for the rerun of its parents · F its followers ·
  * e details of the error · a those of each attempt's · w each attempt's worker · j ticket of the latest jobs
  * that it has created with ordered keys · k note of the checkpoint · l level of suspicion · t its trial · i who changed
@@ -72,7 +73,7 @@ const ENDS: readonly AttemptEnd[] = ["ok", "error", "timeout", "lost", "cancelle
  * Z it keeps its id · W it has old deadlines · I when its latest item came ·
  * D from when its sla.cancelAfter counts · E when the late items of its list expire.
  */
-const KNOWN = new Set("yoswclmbfrhpkveaxngzuidFT_");
+const KNOWN = new Set("yoswclmbfrhpkveaxngzuidFTJ_");
 /** The stored number of the reason for waiting is its index here, from 1 on: append only. */
 const WAITS: readonly JobState["waiting"][] = ["handler", "key"];
 
@@ -98,11 +99,14 @@ export function encodeHead(job: JobState): string {
   if (job.run !== undefined) head.g = job.run;
   if (job.purged) head.z = 1;
   if (job.submitted !== undefined) head.u = job.submitted;
-  if (job.waits !== undefined) head.y = withoutUnheard(job.waits);
+  const paged = job.pages && encodePages(job.waits, job.pages);
+  if (job.waits !== undefined) head.y = withoutUnheard(paged?.waits ?? job.waits);
+  if (paged !== undefined) head.J = paged.field;
   if (job.upfront !== undefined) head.F = job.upfront;
   if (job.tail !== undefined) head.T = [job.tail.lines, job.tail.storedChars];
   if (job.turn !== undefined) head.o = (job.turn.isHeld ? "-" : "") + job.turn.ticket;
-  return annotate(JSON.stringify(head), annotationsOf(job));
+  const text = annotate(JSON.stringify(head), annotationsOf(job));
+  return paged === undefined ? text : text + paged.text;
 }
 
 function annotationsOf(job: JobState): Record<string, unknown> {
@@ -165,7 +169,9 @@ export function decodeHead(
   text: string,
   { spec, createdAtMs }: { readonly spec: JobSpec; readonly createdAtMs: number },
 ): JobState {
-  const { fields, annotations } = parseAnnotated(text, { what: WHAT, known: KNOWN });
+  const end = text.indexOf(PAGE_BREAK);
+  const own = end < 0 ? text : text.slice(0, end);
+  const { fields, annotations } = parseAnnotated(own, { what: WHAT, known: KNOWN });
   const state = STATES[fields.number("s", -1)];
   if (state === undefined) throw fields.wrong("s", "state");
   const startedMs = fields.number("b", null);
@@ -215,6 +221,10 @@ export function decodeHead(
   if (fields.raw("u") !== undefined) job.submitted = fields.texts("u");
   if (fields.raw("y") !== undefined) {
     job.waits = withUnheard(readWaits(fields.raw("y")), annotations.list("X"));
+  }
+  if (fields.raw("J") !== undefined) {
+    const stored = { field: fields.raw("J"), text: text.slice(own.length) };
+    Object.assign(job, decodePages(job.waits, stored));
   }
   if (fields.raw("F") !== undefined) job.upfront = decodeUpfront(fields.raw("F"));
   if (fields.raw("T") !== undefined) job.tail = decodeTail(fields.list("T"));

@@ -42,6 +42,7 @@ export const PLAIN_TERMS: JobTerms = {
   cancelAfterOf: () => undefined,
   requiresKey: () => false,
   mayMarkHandled: () => true,
+  mayPageSignals: () => true,
   mayKeepKeys: () => true,
   failureJobOf: () => undefined,
   lastPassed: () => undefined,

@@ -18,7 +18,7 @@ import { DROP_ADVICE, mayBeForgotten, whyNotTaken, whyStale } from "./signal_key
 import { type JobWaits, NO_WAITS, type Signal } from "./state.ts";
 import { isPassingOn, PASSING_ON } from "./key_signal_state.ts";
 
-/** Signals in a mailbox, and characters of their bodies together: they are in the job's head. */
+/** Signals in a mailbox, and characters of their bodies together: they are in memory with the job. */
 const MAILBOX_SIGNALS_MAX = 1_000;
 export const MAILBOX_CHARS_MAX = 256 * 1024;
 /** So many times as much may be passed on to the next run, with the signals that waits have taken in vain. */

@@ -1,5 +1,6 @@
 /**
- * JobWaits: the part of a job's state with its open waits and its mailbox. It is stored in the head as it is here.
+ * JobWaits: the part of a job's state with its open waits and its mailbox. It is stored in the head as it is here,
+ * except for a long mailbox (paging.ts).
  *
  * Outcomes are not in it: they are lines in the journal of steps.
  * @module
@@ -225,6 +226,23 @@ export interface Signal {
   readonly byKey?: true;
 }
 
+/** Signals and idempotency keys that have left the head together (paging.ts). */
+export type Page = Pick<JobWaits, "mailbox" | "keys">;
+
+/** What a job's head says about its pages. */
+export interface PageMark {
+  /** It names their journal. */
+  readonly series: number;
+  readonly count: number;
+  readonly chars: number;
+  readonly digest: number;
+}
+
+export interface Pages extends PageMark {
+  /** All that they hold, also what no longer counts. Absent: the job was read straight from the store. */
+  readonly content?: Page & { readonly text: string };
+}
+
 /** What undoes one try of a step, or a call (undo.ts). */
 export interface StepUndo {
   readonly name: string;
@@ -428,10 +446,14 @@ export function readWaits(stored: unknown): JobWaits {
   for (const wait of waits.open) {
     withFields(wait, { kind: "string", name: "string", turn: "number", sinceMs: "number" });
   }
-  for (const signal of waits.mailbox) {
+  checkSignals(waits.mailbox);
+  return waits;
+}
+
+export function checkSignals(signals: readonly Signal[]): void {
+  for (const signal of signals) {
     withFields(signal, { name: "string", body: "string", atMs: "number" });
   }
-  return waits;
 }
 
 /** What a replay knows a wait by. */
