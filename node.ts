@@ -32,7 +32,7 @@ import { refuseOldMembers } from "./node/joining/old_members.ts";
 import { guardKeylessPort, openCluster } from "./node/joining/open_cluster.ts";
 import { logWhyNotReady } from "./node/joining/readiness_log.ts";
 import { asksForKeys, publicNameProblem, rememberKeys } from "./node/joining/required_keys.ts";
-import { memoryBudgetOf } from "./node/memory.ts";
+import { memoryBudgetOf, returnMemoryWhenIdle } from "./node/memory.ts";
 import { Metrics } from "./node/metrics/metrics.ts";
 import { listen } from "./node/processes/listener.ts";
 import { openConfiguredStore, untilReachable } from "./node/store_retry.ts";
@@ -43,7 +43,6 @@ import type { Intake } from "./node/sql_jobs/intake.ts";
 import { sqlJobsOf } from "./node/sql_jobs/node_sql_jobs.ts";
 import { delay } from "./runtime/async.ts";
 import { EndingClock } from "./runtime/ending_clock.ts";
-import { collectWhenIdle, exposedCollector } from "./runtime/memory/idle_heap.ts";
 import { instanceId } from "./runtime/ids.ts";
 import { CheckedClock } from "./runtime/roster/checked_clock.ts";
 import { processorMs, systemClock } from "./runtime/system/system_clock.ts";
@@ -155,10 +154,7 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   void parts.keys.firstKey.then(() => Promise.all([rememberKeys(parts), guardKeylessPort(parts)]));
   logWhyNotReady(parts);
   brokers?.start(ready);
-  const endCollecting = collectWhenIdle(parts.clock, {
-    worked: () => parts.system.work,
-    collect: exposedCollector(),
-  });
+  const endCollecting = returnMemoryWhenIdle(parts.clock, () => parts.system.work);
   const upcoming = watchUpcomingJobs(parts);
   let stopped: Promise<void> | undefined;
   const node: RunningNode = {

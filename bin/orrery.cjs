@@ -15,7 +15,7 @@ const ALLOWED = ["--allow-net", "--allow-env", "--allow-read", "--allow-write"];
 const ALLOWED_NODE = ["--allow-run", "--allow-sys", "--allow-ffi"];
 /** As in runtime/memory/v8_flags.ts. */
 const V8_FLAGS =
-  "--v8-flags=--expose-gc,--heap-growing-percent=100,--no-allocation-site-pretenuring,--invocation-count-for-turbofan=600";
+  "--v8-flags=--expose-gc,--heap-growing-percent=100,--no-allocation-site-pretenuring,--invocation-count-for-turbofan=600,--no-memory-reducer,--no-flush-bytecode,--retain-maps-for-n-gc=100";
 /** A copy keeps little alive, and so needs a third less memory with a small heap. It leaves that cache alone. */
 const COPY_FLAGS = [
   "--no-code-cache",

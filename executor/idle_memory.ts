@@ -1,13 +1,11 @@
 /**
- * IdleMemory: an executor-host and each of its sandboxes return their memory when a burst of attempts is over, and
+ * IdleMemory: an executor-host and each of its sandboxes return their memory minutes after a burst of attempts, and
  * after large histories.
  * @module
  */
-import { collectWhenPassed, quickCollector } from "../runtime/memory/growing_heap.ts";
-import { collectWhenIdle, exposedCollector } from "../runtime/memory/idle_heap.ts";
-
-/** Attempts that make a collection worth its pause. */
-const ATTEMPTS_MIN = 2_000;
+import { afterLargeTexts, collectWhenGrown } from "../runtime/memory/growing_heap.ts";
+import { exposedHeap } from "../runtime/memory/heap_driver.ts";
+import { collectWhenIdle } from "../runtime/memory/idle_heap.ts";
 
 /**
  * Once per thread, before any handler is loaded, which might replace the timers. `worked`: attempts so far. Returns the
@@ -21,8 +19,9 @@ export function returnMemoryWhenIdle(
     const timer = setTimeout(fire, delayMs);
     return { cancel: () => clearTimeout(timer) };
   };
-  collectWhenIdle({ after }, { ...work, workMin: ATTEMPTS_MIN, collect: exposedCollector() });
-  const passed = collectWhenPassed({ after }, quickCollector());
+  const heap = exposedHeap();
+  collectWhenIdle({ after }, { ...work, heap });
+  const passed = afterLargeTexts({ after }, collectWhenGrown(heap));
   Reflect.set(globalThis, "gc", undefined); // Some packages call it wherever they find it.
   return passed;
 }

@@ -55,7 +55,8 @@ const MAIN_URL = new URL("../host/main.ts", import.meta.url).href;
 const PROGRAM = `import { main } from ${JSON.stringify(MAIN_URL)}; await main();`;
 /**
  * Without the node's tuning (runtime/memory/v8_flags.ts), with which a handler that builds large data takes up to twice
- * as long. That weighs more than compiling the modules that both have in common again.
+ * as long. That weighs more than compiling the modules that both have in common again. V8's memory reducer
+ * stays on: the garbage of idle sandboxes counts toward their process's limit, and must not end the jobs of a busy one.
  */
 const SANDBOX_V8_FLAGS = "--v8-flags=--expose-gc,--heap-growing-percent=100";
 

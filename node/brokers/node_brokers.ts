@@ -12,7 +12,8 @@ import { jobTemplate, type OptionsOf, type QueueOf } from "../../gateway/jobs/jo
 import { deadline } from "../../runtime/async.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { invariant } from "../../runtime/fault.ts";
-import { collectWhenGrown, quickCollector } from "../../runtime/memory/growing_heap.ts";
+import { collectWhenGrown } from "../../runtime/memory/growing_heap.ts";
+import { exposedHeap } from "../../runtime/memory/heap_driver.ts";
 import type { Log } from "../../runtime/telemetry/log.ts";
 import { Broker } from "../../services/brokers/broker.ts";
 import { Connection } from "../../services/brokers/connection.ts";
@@ -47,10 +48,7 @@ type SourceSettings = Config["sources"][string];
 
 export class NodeBrokers {
   readonly #connections: ReadonlyMap<string, Connection>;
-  readonly #boundHeap = collectWhenGrown({
-    collect: quickCollector(),
-    usedBytes: () => Deno.memoryUsage().heapUsed,
-  });
+  readonly #boundHeap = collectWhenGrown(exposedHeap());
   #sources: readonly Source[] = [];
 
   /** Loads the clients now, because that blocks the process, and later it would make jobs late. */

@@ -1,55 +1,48 @@
 /**
- * GrowingHeap: bounds the heap during long bulk work.
+ * GrowingHeap: bounds the heap during bulk work, and among large texts.
  *
  * Intuition: while a thread is busy, V8 lets garbage grow to several times what is alive. Work that already runs in
- * large batches can afford a collection between two of them.
+ * large batches can afford a collection between two of them. But each one discards some compiled code, so only the
+ * heap's growth causes it: the texts of many small jobs die young, and need none.
  * @module
  */
 import type { Clock } from "../clock.ts";
+import type { Heap } from "./heap.ts";
 
-/** Growth since the last collection that is worth the pause of another, bytes. */
-export const GROWTH_BYTES_MAX = 32 * 2 ** 20;
-
-/** V8's own collector, if the process has it. Unlike that for an idle heap, it keeps compiled code and empty pages. */
-export function quickCollector(): (() => void) | undefined {
-  const collector: unknown = Reflect.get(globalThis, "gc");
-  return typeof collector === "function" ? () => void collector() : undefined;
-}
-
-/** Large texts that are worth a collection once they are done with, bytes: their copies take several times as much. */
+/** Growth since the last collection that is worth the pause of another, bytes. More than the young generation holds. */
+export const GROWTH_BYTES_MAX = 64 * 2 ** 20;
+/** Large texts after which the heap may have grown that much, bytes: their copies take several times their size. */
 const PASSED_BYTES_MAX = 24 * 2 ** 20;
 
-/** Returns a function to call with the size of each large text that is done with. Other work never causes a pause. */
-export function collectWhenPassed(
+/** Returns a function to call with the size of each large text that is done with. It calls `tidy` after enough of them. */
+export function afterLargeTexts(
   clock: Pick<Clock, "after">,
-  collect: (() => void) | undefined,
+  tidy: () => void,
 ): (bytes: number) => void {
   let passed = 0;
   return (bytes) => {
     const isDue = passed >= PASSED_BYTES_MAX;
     passed += bytes;
-    if (collect === undefined || isDue || passed < PASSED_BYTES_MAX) return;
+    if (isDue || passed < PASSED_BYTES_MAX) return;
     // By then the caller has let go of it.
     clock.after(0, () => {
       passed = 0;
-      collect();
+      tidy();
     });
   };
 }
 
 /** Returns a function to call between batches. It collects garbage if the heap has grown that much. */
 export function collectWhenGrown(
-  { collect, usedBytes }: {
-    readonly collect: (() => void) | undefined;
-    readonly usedBytes: () => number;
-  },
+  heap: Pick<Heap, "usedBytes" | "collect"> | undefined,
 ): () => void {
-  let leastBytes = Infinity;
+  if (heap === undefined) return () => {};
+  let leastBytes = heap.usedBytes();
   return () => {
-    const bytes = usedBytes();
+    const bytes = heap.usedBytes();
     leastBytes = Math.min(leastBytes, bytes);
-    if (collect === undefined || bytes - leastBytes < GROWTH_BYTES_MAX) return;
-    collect();
-    leastBytes = usedBytes();
+    if (bytes - leastBytes < GROWTH_BYTES_MAX) return;
+    heap.collect();
+    leastBytes = heap.usedBytes();
   };
 }

@@ -7,8 +7,11 @@
  * Functions are optimised after 600 calls instead of 16,000. Until then they allocate a fifth more, and ioredis's commands
  * are promoted, so a node's first thousands of jobs would start late more often. Compiling sooner slows a new
  * node's first seconds of full load by 4 to 10 % on two cores.
+ * Compiled code stays between bursts. V8 would discard it when its memory reducer finds a pause, when a function has not
+ * run for minutes, and when no object of a shape that it uses has been alive for two collections. idle_heap.ts returns the
+ * memory instead.
  * A process with other flags would replace the others' entries in Deno's cache of compiled code.
  * @module
  */
 export const V8_FLAGS =
-  "--v8-flags=--expose-gc,--heap-growing-percent=100,--no-allocation-site-pretenuring,--invocation-count-for-turbofan=600";
+  "--v8-flags=--expose-gc,--heap-growing-percent=100,--no-allocation-site-pretenuring,--invocation-count-for-turbofan=600,--no-memory-reducer,--no-flush-bytecode,--retain-maps-for-n-gc=100";

@@ -17,7 +17,7 @@ _ALLOWED = ["--allow-net", "--allow-env", "--allow-read", "--allow-write"]
 _ALLOWED_NODE = ["--allow-run", "--allow-sys", "--allow-ffi"]
 _COPY_FLAGS = ["--no-code-cache", "--v8-flags=--max-semi-space-size=4,--heap-growing-percent=30"]
 _V8_FLAGS = [
-    "--v8-flags=--expose-gc,--heap-growing-percent=100,--no-allocation-site-pretenuring,--invocation-count-for-turbofan=600"
+    "--v8-flags=--expose-gc,--heap-growing-percent=100,--no-allocation-site-pretenuring,--invocation-count-for-turbofan=600,--no-memory-reducer,--no-flush-bytecode,--retain-maps-for-n-gc=100"
 ]
 _NODES = {
     "node": "main.js",
