@@ -84,9 +84,6 @@ function staysWithNext({ write }: Waiting): boolean {
   return write.kind === "insert" && write.staysWithNext === true;
 }
 
-/** How many consumed entries the front of the queue may hold before it is cut: copying is rare, memory is bounded. */
-const QUEUE_CUT_AT = 1_024;
-
 /** The part of a store that is used. */
 type Committing = Pick<Store, "apply" | "commitWritesMax" | "pipelineDepth">;
 
@@ -111,7 +108,6 @@ export class GroupCommit {
   readonly #writesMax: number;
   readonly #faulted: (fault: Fault) => void;
   #queue: Waiting[] = [];
-  #first = 0;
   #inFlight = 0;
   #bytesInFlight = 0;
   /** Batches that are being sent again in halves. */
@@ -168,7 +164,7 @@ export class GroupCommit {
       if (!isDeferrable(waiting.write)) this.#endDeferral();
       else if (this.#deferral === undefined) this.#defer();
       // The store can begin with a full batch while this turn makes the rest.
-      const isFull = this.#queue.length - this.#first === this.#writesMax;
+      const isFull = this.#queue.length === this.#writesMax;
       if (isFull && !staysWithNext(waiting)) this.#send();
     }
     if (taken > 0) this.#schedule();
@@ -224,7 +220,7 @@ export class GroupCommit {
 
   #sendOrGather(): void {
     const { afterInput } = this.options;
-    const isSmall = this.#queue.length - this.#first < BATCH_BEHIND_WRITES_MIN;
+    const isSmall = this.#queue.length < BATCH_BEHIND_WRITES_MIN;
     if (afterInput === undefined || !this.#isLoaded || !isSmall) return this.#send();
     if (this.#awaitsInput) return;
     this.#awaitsInput = true;
@@ -259,8 +255,8 @@ export class GroupCommit {
   /** The pipeline takes whatever there is; behind a full one goes only what fills a commit of its own (store.G3). */
   #worthSending(): boolean {
     if (this.#searches > 0) return false; // (store.G1)
-    const waiting = this.#queue.length - this.#first;
-    if (waiting === 0 || this.#queue[this.#first]!.number > this.#urgentUpTo) return false; // (store.G6)
+    const waiting = this.#queue.length;
+    if (waiting === 0 || this.#queue[0]!.number > this.#urgentUpTo) return false; // (store.G6)
     if (this.#inFlight === 0) return true;
     if (this.#inFlight >= BATCHES_IN_FLIGHT_MAX && this.#bytesInFlight >= BATCH_BYTES_MAX) {
       return false;
@@ -275,7 +271,7 @@ export class GroupCommit {
 
   /** The next batch (store.G1, store.G3). */
   #take(): Waiting[] {
-    let end = this.#first;
+    let end = 0;
     let bytes = 0;
     let writes = 0;
     for (; end < this.#queue.length; end++) {
@@ -283,21 +279,17 @@ export class GroupCommit {
       bytes += next.bytes;
       writes += next.weight;
       const full = writes > this.#writesMax || bytes > BATCH_BYTES_MAX;
-      if (full && end > this.#first) {
+      if (full && end > 0) {
         if (!staysWithNext(this.#queue[end - 1]!)) break;
-        if (end - 1 > this.#first) { // (store.G7)
+        if (end > 1) { // (store.G7)
           this.#bytesInFlight -= this.#queue[--end]!.bytes;
           break;
         }
       }
       this.#bytesInFlight += next.bytes;
     }
-    const batch = this.#queue.slice(this.#first, end);
-    this.#first = end;
-    if (this.#first === this.#queue.length || this.#first >= QUEUE_CUT_AT) {
-      this.#queue = this.#queue.slice(this.#first);
-      this.#first = 0;
-    }
+    const batch = this.#queue.slice(0, end);
+    this.#queue = this.#queue.slice(end);
     return batch;
   }
 
@@ -362,7 +354,7 @@ export class GroupCommit {
   }
 
   #tellQuiet(): void {
-    let oldest = this.#queue[this.#first]?.number ?? Infinity;
+    let oldest = this.#queue[0]?.number ?? Infinity;
     for (const [first] of this.#underWay) oldest = Math.min(oldest, first?.number ?? Infinity);
     const due = this.#onQuiet.filter(({ upTo }) => upTo < oldest);
     this.#onQuiet = this.#onQuiet.filter(({ upTo }) => upTo >= oldest);

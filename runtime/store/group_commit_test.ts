@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { queryObjects } from "node:v8";
 import { Fault } from "../fault.ts";
 import { actorId } from "../ids.ts";
 import {
@@ -432,4 +433,20 @@ Deno.test("a deferrable write waits for another one, its time, or quiet() (store
     await store.calls[at]!.answer();
   }
   assert.deepEqual(store.sizes(), [2, 1, 1]);
+});
+
+Deno.test("answered writes are let go of, although the queue is never empty", async () => {
+  class LargeWrite {}
+  const { store, submit } = setup({ depth: 1 });
+  const submitLarge = (name: string) =>
+    submit(name, Object.assign(new LargeWrite(), append(name, ["x".repeat(BATCH_BYTES_MAX)])));
+  submitLarge("first");
+  submitLarge("second");
+  for (let round = 0; round < 20; round++) {
+    submitLarge(`job-${round}`);
+    await settled();
+    await store.calls.shift()!.answer();
+  }
+  const alive = queryObjects(LargeWrite, { format: "count" });
+  assert.ok(alive >= 2 && alive <= 3, `${alive} writes are in memory, and two are pending`);
 });
