@@ -1,6 +1,7 @@
 /**
  * `deno task bench [--only NAME,…] [--store NAME,…] [--side NAME,…] [--pairs N] [--jobs N] [--seconds N]`
  * `[--minutes N] [--rate N] [--against COMMIT] [--shape NAME=N,…] [--profile FILE] [--chart FILE]`
+ * `[--rows REGEXP]`
  *
  * Packs this checkout, installs it into an application beside its peers, and prints Markdown tables. BENCHMARKS.md
  * describes the method. `--only` takes the cases of that page and the names below. `--side` takes `folder`, `worker`
@@ -9,7 +10,8 @@
  * `--against` adds the package of that commit as a further side to the cases, the fleets, `throttled`, `workflows`, `lag` and
  * `recovery`. The fleets and `throttled` run on the first store, and `--shape` changes their fields, which are those of
  * `FLEET` in application/program/fleet.ts. `--profile` records a fleet's first node with `perf` in each timed round, which
- * slows it down; the file keeps the last. `--chart` draws the cases on the first store as SVG.
+ * slows it down; the file keeps the last. `--chart` draws the cases on the first store as SVG. `--rows` chooses among the
+ * rows of `width`, which also takes `--against` and `--profile`.
  * @module
  */
 import { cpus } from "node:os";
@@ -53,6 +55,7 @@ import { measureSchedules } from "./standalone/schedules.ts";
 import { measureTeams } from "./standalone/teams.ts";
 import { measureThread } from "./standalone/thread.ts";
 import { measureTraces } from "./standalone/traces.ts";
+import { measureWidth } from "./width/width.ts";
 import { measureCelery, measureGo, measurePython } from "./workers/applications.ts";
 import { measureWorkers } from "./workers/drains.ts";
 import { measureIdleWorkers } from "./workers/idle.ts";
@@ -88,6 +91,8 @@ const BENCHMARKS: Readonly<Record<string, (options: BenchOptions) => Promise<str
   "fleet-balancer": (options) => measureScaling(options, { from: 3, balancer: 1 }),
   /** What each option of a job costs, on the first store, beside BullMQ and the commit of `--against`. */
   "options": measureJobOptions,
+  /** Every feature through each interface, at a usual size and at ten times that. */
+  "width": measureWidth,
   /** Events in collected lists, beside BullMQ with a job for each. */
   "collect": measureCollect,
   /** From `ctx.emit` to a reader; many answers, many readers of one, and a stream at its limit. */

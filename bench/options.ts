@@ -31,6 +31,8 @@ export interface BenchOptions {
   readonly profile: string | undefined;
   /** The file for a chart of the cases on the first store. */
   readonly chart: string | undefined;
+  /** Matches `GROUP: NAME` of the rows of `width` that run. */
+  readonly rows: RegExp;
   /** Tells whether `--side` leaves this program in. */
   readonly runs: (program: string) => boolean;
 }
@@ -48,6 +50,7 @@ const FLAGS = [
   "--shape",
   "--profile",
   "--chart",
+  "--rows",
 ];
 /** `orrery` stands for the first two; the last two are the halves of the soak test. */
 const SIDES: readonly (ProgramName | "orrery" | "dbos" | "plain" | "snapshot")[] = [
@@ -96,7 +99,7 @@ export function parseOptions(
     return `--store is some of ${Object.keys(STORES).join(", ")}`;
   }
   const numbers = {
-    pairs: Number(given.get("--pairs") ?? PAIRS_DEFAULT),
+    pairs: Number(given.get("--pairs") ?? (only.includes("width") ? 1 : PAIRS_DEFAULT)),
     seconds: Number(given.get("--seconds") ?? SECONDS_DEFAULT),
     minutes: Number(given.get("--minutes") ?? MINUTES_DEFAULT),
     rate: Number(given.get("--rate") ?? RATE_DEFAULT),
@@ -115,7 +118,18 @@ export function parseOptions(
   const [against, profile, chart] = ["--against", "--profile", "--chart"].map((flag) =>
     given.get(flag)
   );
-  return { ...numbers, only, stores, store: stores.at(-1)!, runs, against, shape, profile, chart };
+  const rows = parseRows(given.get("--rows"));
+  if (typeof rows === "string") return rows;
+  const store = stores.at(-1)!;
+  return { ...numbers, only, stores, store, runs, against, shape, profile, chart, rows };
+}
+
+function parseRows(text = ""): RegExp | string {
+  try {
+    return new RegExp(text);
+  } catch (error) {
+    return `--rows is a regular expression: ${(error as Error).message}`;
+  }
 }
 
 function parseShape(text: string | undefined): Partial<Shape> | string {

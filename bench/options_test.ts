@@ -28,6 +28,7 @@ Deno.test("parseOptions() reports mistakes", () => {
     [["--only", "bulk,nope"], /no benchmark nope; there are bulk, http/],
     [["--shape", "cooks=3"], /--shape is NAME=NUMBER,… with some of workers, slots/],
     [["--shape", "tenants=0,workers=0"], /workers in --shape is a number from 1/],
+    [["--rows", "bulk|("], /--rows is a regular expression/],
     [["--side", "redis"], /orrery, bullmq/],
     [["--store", "redis,oracle"], /--store is some of redis, postgres, sqlite, mongodb/],
   ];

@@ -151,7 +151,7 @@ export class Installation implements AsyncDisposable {
   }
 }
 
-type Parts = Readonly<Record<"producer" | "workers" | "nodes" | "store", number>>;
+export type Parts = Readonly<Record<"producer" | "workers" | "nodes" | "store", number>>;
 
 /** Jobs a second, and the processor time of one. */
 export interface Run {

@@ -65,6 +65,7 @@ const PROGRAMS = {
   "handlers/lag": "orrery/handlers/bench_lag.ts",
   "workflows": "application/program/workflow_main.ts",
   "workflow-handlers/workflows": "application/program/workflow_handlers.ts",
+  "width_test_file": "width/program/test_file.ts",
   "size": "application/program/size_main.ts",
 } as const;
 

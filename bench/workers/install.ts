@@ -48,7 +48,9 @@ export async function installNode(): Promise<
 }
 
 /** With a commit, it installs the library of that commit, into an environment of its own. */
-export async function installPython(commit?: string): Promise<Installed> {
+export async function installPython(
+  commit?: string,
+): Promise<Installed & { readonly python: string }> {
   const hash = commit && await run(["git", "rev-parse", "--verify", commit]);
   const folder = `${FOLDER}/python${hash ? `-${hash}` : ""}`;
   const [python, requirements] = [`${folder}/bin/python`, `${SOURCES}/python/requirements.txt`];
@@ -57,6 +59,7 @@ export async function installPython(commit?: string): Promise<Installed> {
   if (hash) await run(["git", "archive", `--output=${library}`, `${hash}:sdk/python`]);
   await run([python, "-m", "pip", "install", "-r", requirements, library]);
   return {
+    python,
     runtime: await run([python, "--version"]),
     orrery: program(python, "-B", `${SOURCES}/python/orrery_main.py`),
     peer: program(python, "-B", `${SOURCES}/python/celery_main.py`),

@@ -5,6 +5,12 @@
  */
 import process from "node:process";
 import { serveRequests } from "../../harness/process.ts";
+import {
+  prepareRow,
+  type RowRound,
+  type RowSide,
+  serveRows,
+} from "../../width/program/requests.ts";
 import { agenda } from "./agenda.ts";
 import { beeQueue } from "./bee_queue.ts";
 import { bullmq, orreryBullmq } from "./bullmq.ts";
@@ -59,6 +65,8 @@ const REQUESTS = {
   untilHandled,
   emitAnswers: () => emitAnswers(address),
   readAnswers: (round: StreamRound) => readAnswers(address, round),
+  serveRows: (side: RowSide) => serveRows(side, address),
+  prepareRow: async (round: RowRound) => void (timed = await prepareRow(address, round)),
   run: () => timed!(),
   fill: async (jobs: number, queues: number) => fill(await queue(), jobs, queues),
   untilCompleted: async (jobs: number, everyMs: number) =>

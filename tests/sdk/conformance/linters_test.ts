@@ -12,6 +12,7 @@ Deno.test("the Python code", ignoredWithout("python"), async (test) => {
     "pyproject.toml",
     ".",
     "../python-server",
+    "../../bench/width/python",
     "../../bench/workers/python/application.py",
     "../../examples/python",
     "../../examples/django",
@@ -47,6 +48,7 @@ Deno.test("the Go code", ignoredWithout("go"), async (test) => {
   }
   for (
     const folder of [
+      "bench/width/go",
       "bench/workers/go/postgres",
       "examples/go",
       "tests/surface/go",
