@@ -1,7 +1,8 @@
 /**
  * JobPages: which jobs of a fan-out, or of those that a job has submitted, are on a page, and how they are read.
  *
- * Intuition: a child's id ends with its item's index, so any page costs the same. Only a filter makes the node search.
+ * Intuition: a child's id ends with its item's index, so any page costs the same. A filter makes the node read the
+ * children by these ids.
  * @module
  */
 import { keyLacks } from "../settings.js";
@@ -13,6 +14,8 @@ import { keyLacks } from "../settings.js";
 /** @typedef {Pick<api.Query<"GET", "/jobs">, "state" | "queued" | "tookAtLeast">} Filter */
 
 export const PAGE_JOBS = 20;
+/** Among more children, those of one state are found sooner in the store's index, although that has other jobs too. */
+const STATES_BY_ID_MAX = 10_000;
 /** A job that has completed or is missing seldom changes, so it is read again only after so long. */
 export const SELDOM_MS = 10_000;
 
@@ -46,14 +49,17 @@ export function idsFrom(group, first) {
  *   list: (query: api.Query<"GET", "/jobs">) => Promise<{jobs: readonly api.Job[], cursor: string | null}>}} search
  */
 export async function findChildren(
-  { fanOut: { idPrefix }, since },
+  { fanOut: { idPrefix, total }, since },
   { filter, cursor, list, isWanted },
 ) {
+  const among = filter.state && total > STATES_BY_ID_MAX
+    ? { idPrefix, from: since }
+    : { idPrefix, idCount: Math.max(total, 1) };
   /** @type {api.Job[]} */
   const jobs = [];
   do {
     const limit = PAGE_JOBS - jobs.length;
-    const page = await list({ ...filter, idPrefix, from: since, order: "oldest", limit, cursor });
+    const page = await list({ ...filter, ...among, order: "oldest", limit, cursor });
     // The ids of the children's own children and undos have the same beginning.
     jobs.push(...page.jobs.filter(({ id }) => /^\d+$/.test(id.slice(idPrefix.length))));
     cursor = page.cursor;

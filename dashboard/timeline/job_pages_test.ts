@@ -47,6 +47,25 @@ Deno.test("a search goes past empty answers and grandchildren, and ends with a f
   assert.deepEqual((await search([[], ["p-1"]], () => false)).limits, [20]);
 });
 
+Deno.test("a search names the children by their numbers, except for a state among very many", async () => {
+  async function idCountOf(total: number, filter: object) {
+    let asked;
+    await findChildren({ ...GROUP, fanOut: { ...fanOut, total } }, {
+      filter,
+      cursor: null,
+      isWanted: () => true,
+      list({ idCount }: { idCount?: unknown }) {
+        asked = idCount;
+        return Promise.resolve({ jobs: [], cursor: null });
+      },
+    });
+    return asked;
+  }
+  assert.equal(await idCountOf(30, { state: "failed" }), 30);
+  assert.equal(await idCountOf(100_000, { tookAtLeast: "5s" }), 100_000);
+  assert.equal(await idCountOf(100_000, { state: "failed" }), undefined);
+});
+
 Deno.test("a child is slow at first from twice the median on", () => {
   const job = (ms: number | null) =>
     ({

@@ -2,6 +2,7 @@
  * JobFilter: which jobs a list, a bulk retry or a bulk cancel means.
  * @module
  */
+import { FAN_OUT_ITEMS_MAX } from "../../actors/job/attempt/waits.ts";
 import { FAILURE_ID } from "../../actors/job/failure/group.ts";
 import { z } from "../../deps.ts";
 import { invalid, type Problem } from "../http/problem.ts";
@@ -100,6 +101,10 @@ export const jobListQuery = z.strictObject({
   idPrefix: z.string().min(1, SEARCH_RULE).max(200, SEARCH_RULE).optional().meta({
     description: "Only jobs whose ids begin with this text, such as the children of one fan-out.",
   }),
+  idCount: wholeText(1, FAN_OUT_ITEMS_MAX).optional().meta({
+    description: "Only jobs whose ids are `idPrefix` and a number below this one, in the order " +
+      "of these numbers. No other job is read.",
+  }),
   tookAtLeast: durationText().optional().meta({
     description: "Only jobs that took at least this long from their first start to their end, or " +
       "until now, as in 5s. A retry by hand starts the time again.",
@@ -111,6 +116,9 @@ export const jobListQuery = z.strictObject({
 }).refine(({ cursor, before }) => cursor === undefined || before === undefined, {
   path: ["before"],
   message: "cursor and before can't be used together",
+}).refine(({ idPrefix, idCount }) => idCount === undefined || idPrefix !== undefined, {
+  path: ["idCount"],
+  message: "needs idPrefix",
 });
 
 /** The query of `GET /jobs/matches`. */
@@ -269,7 +277,7 @@ export const countsQuery = z.object({
   ),
 });
 
-type FilterName = keyof typeof filterShape | "idPrefix" | "tookAtLeast";
+type FilterName = keyof typeof filterShape | "idPrefix" | "idCount" | "tookAtLeast";
 type FilterFields = Pick<z.output<typeof jobListQuery>, FilterName> & {
   readonly queued?: true | "true" | undefined;
 };
@@ -295,6 +303,7 @@ export function jobFilter(fields: FilterFields): JobFilter {
     worker: fields.worker,
     level: fields.level,
     idPrefix: fields.idPrefix,
+    idCount: fields.idCount,
     tookAtLeastMs: fields.tookAtLeast,
     finishedFromMs: fields.finishedFrom,
     finishedToMs: fields.finishedTo,

@@ -88,7 +88,7 @@ const FILTERS = "state name queue tag concurrencyKey scheduleId flowId failure w
 export const JOB_VIEWS: RouteViews = {
   getJob: { answer: JOB },
   listJobs: {
-    query: `${FILTERS} idPrefix tookAtLeast order limit cursor before`,
+    query: `${FILTERS} idPrefix idCount tookAtLeast order limit cursor before`,
     answer: { jobs: JOB, ...plain("cursor previous") },
   },
   countJobs: {

@@ -64,6 +64,11 @@ export class FakeSystem implements ActorSystem {
     this.nowMs = nowMs;
   }
 
+  /** It never loads. */
+  keepReads(): ReturnType<ActorSystem["keepReads"]> {
+    return { keep: () => {}, close: () => {} };
+  }
+
   /** All its records count as readable. */
   repair(id: ActorId): Promise<"readable" | "missing"> {
     return Promise.resolve(this.#snapshots.has(id) ? "readable" : "missing");

@@ -25,6 +25,13 @@ export type NewActor = Omit<Draft, "shard"> & {
 /** Called once for each actor of a batch, with its place there, and before its wake-up has any effect. It must not throw. */
 export type OnCreated = (at: number, outcome: CreateOutcome | Error) => void;
 
+/** Spares actors their loads, for a caller that reads them before it asks them. */
+export interface KeptReads {
+  /** The snapshot must be whole, and its read must have begun after this was opened. */
+  keep(snapshot: Snapshot): void;
+  close(): void;
+}
+
 /** Whether this node can do its work now, and if not, why. */
 export interface Readiness {
   readonly ready: boolean;
@@ -61,6 +68,8 @@ export interface ActorSystem
     ids: readonly ActorId[],
     options?: LoadOptions,
   ): Promise<readonly (Snapshot | undefined)[]>;
+  /** To be closed once the actors have been asked. */
+  keepReads(): KeptReads;
   /** Adds durable lines to one of an actor's journals; false when the actor does not exist or this node lost its shard. */
   append(entry: { id: ActorId; stream: string; lines: readonly string[] }): Promise<boolean>;
   /** The shard of `id`. */

@@ -35,6 +35,7 @@ import { Cell } from "./cell.ts";
 import type { CellHost, DueTransition, FirstWrite, HostedCell } from "./cell_host.ts";
 import { type Move, Rounds, type RoundsOptions } from "./rounds.ts";
 import type { UnreadableRecords } from "./unreadable_records.ts";
+import { ReadKeeper } from "./activation/kept_reads.ts";
 import { Residents } from "./activation/residents.ts";
 import { type NextInLane, SnapshotLoader } from "./activation/snapshot_loader.ts";
 
@@ -97,8 +98,9 @@ export class Directory {
 
   constructor(options: DirectoryOptions) {
     this.#options = options;
-    this.loader = new SnapshotLoader(options.store, options.nextInLane);
     const { clock, commits, decided, moved } = options;
+    const kept = new ReadKeeper({ wallMs: () => clock.wallMs(), hasCell: (id) => this.has(id) });
+    this.loader = new SnapshotLoader(options.store, options.nextInLane, kept);
     const performed = (first: ActorId) => this.#performed(first);
     this.rounds = new Rounds({ clock, commits, decided, moved, performed });
   }
@@ -255,6 +257,7 @@ export class Directory {
 
   #left(cell: HostedCell): void {
     this.#residents.left(cell);
+    this.loader.kept.take(cell.id);
     if (this.#cells.get(cell.id) === cell) this.#cells.delete(cell.id);
     if (this.#awaited.size === 0) return;
     for (const awaited of this.#awaited) {

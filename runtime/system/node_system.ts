@@ -49,6 +49,7 @@ import { MessageRouter } from "./message_router.ts";
 import type {
   ActorSystem,
   CreateOutcome,
+  KeptReads,
   NewActor,
   OnCreated,
   Readiness,
@@ -361,6 +362,10 @@ export class NodeSystem implements ActorSystem {
     const page = await this.#options.store.find(query);
     this.#noted(page.snapshots);
     return query.indexOnly ? page : this.#unreadable.sorted(page);
+  }
+
+  keepReads(): KeptReads {
+    return this.#directory.loader.kept.open();
   }
 
   /** What callers make of large actors is garbage that V8 would leave for long. */

@@ -76,6 +76,7 @@ import { reserveChange } from "./reserve_quota.ts";
 import { type FailureGroups, type FailureQuery, Failures } from "./find/failures.ts";
 import { findJobs } from "./find/find_jobs.ts";
 import { countMatches, type MatchCounts, type MatchQuery } from "./find/matches.ts";
+import { searching } from "./find/numbered.ts";
 import type { SubmissionDeps } from "./submit/needs.ts";
 import { OrderedSubmissions } from "./submit/ordered_submissions.ts";
 import type {
@@ -218,7 +219,8 @@ class Jobs implements JobService {
   }
 
   async #page(query: JobListQuery): Promise<JobPage> {
-    const { snapshots, cursor } = await findJobs(this.#system, query, this.#deps.clock);
+    const system = searching(this.#system, query.filter);
+    const { snapshots, cursor } = await findJobs(system, query, this.#deps.clock);
     const context = this.#recordContext();
     const records = snapshots.flatMap((one) => recordOf(one, context) ?? []).map((one) =>
       this.#withDeclaredRules(one)
@@ -314,20 +316,26 @@ class Jobs implements JobService {
   ): Promise<CommandOutcome> {
     const { allowedHandlers: _, ...own } = terms;
     const retryAlone = (followUp = terms.followUp) =>
-      this.#retryInOrder(id, { ...own, ...followUp && { followUp } }, order);
+      this.#retryInOrder(id, { ...own, ...followUp && { followUp } }, { order });
     if (flowOfId(id) === undefined) return await retryAlone();
     return await retryInFlow({ ...this.#deps, read: () => this.get(id), retryAlone }, id, terms);
   }
 
-  #retryInOrder(id: string, terms: RetryOptions, order: FlowOrder | undefined) {
-    return retryInOrder(this.#deps, { id, order }, (wait) => this.#retryAlone(id, terms, wait));
+  /** `hasUniqueKey` is false only if the caller has read the job. */
+  #retryInOrder(
+    id: string,
+    terms: RetryOptions,
+    { order, hasUniqueKey = true }: { order: FlowOrder | undefined; hasUniqueKey?: boolean },
+  ) {
+    const retry = (wait: FlowWait) => this.#retryAlone(id, terms, { wait, hasUniqueKey });
+    return retryInOrder(this.#deps, { id, order }, retry);
   }
 
   /** Whatever the job's flow makes of it. */
   async #retryAlone(
     id: string,
     options: RetryOptions,
-    wait: FlowWait,
+    { wait, hasUniqueKey }: { readonly wait: FlowWait; readonly hasUniqueKey: boolean },
   ): Promise<CommandOutcome> {
     const { resumesFlow: _, ...terms } = options;
     const asked = askedBy(terms);
@@ -350,7 +358,7 @@ class Jobs implements JobService {
       if (early !== undefined) return early;
     }
     await this.#reserveChange(id, terms);
-    const cleared = await retakeUniqueKey(this.#deps, id, terms);
+    const cleared = hasUniqueKey ? await retakeUniqueKey(this.#deps, id, terms) : {};
     if ("kind" in cleared) return cleared;
     return await this.#ask(id, {
       kind: "retry",
@@ -475,7 +483,8 @@ class Jobs implements JobService {
     });
     const isPlain = !fromStart && !fromStep && !acceptChange;
     const followUps: FollowUp[] = [];
-    const act = async ({ id, version, ifItems, resumption, order, plan }: ChosenJob) => {
+    const act = async (chosen: ChosenJob) => {
+      const { id, version, ifItems, resumption, plan } = chosen;
       if (isPlain && plan !== undefined) {
         const { allowedHandlers, resumesFlow } = request;
         const terms = {
@@ -504,7 +513,7 @@ class Jobs implements JobService {
       const asked = command === "run"
         ? this.#ask(id, { kind: "hurry", ...terms, ...(ifItems && { ifItems }) })
         : command === "retry"
-        ? this.#retryInOrder(id, terms, order)
+        ? this.#retryInOrder(id, terms, chosen)
         : this.command(id, command, terms);
       const outcome = await asked.catch(unknownAfter);
       if (outcome.kind === "done") outcome.warnings?.forEach(warn);

@@ -37,15 +37,18 @@ export type PurgeOutcome = {
 type System = Pick<ActorSystem, "readAll" | "ref" | "sweep">;
 
 /**
- * Purges jobs; their outcomes in the order of their ids, at most `LOAD_IDS_MAX` (services.PG1, ownership.J20). Rejects
- * with `Fault`.
+ * Purges jobs; their outcomes in the order of their ids, at most `LOAD_IDS_MAX` (services.PG1, ownership.J20). A caller
+ * that has read them names those of flows. Rejects with `Fault`.
  */
 export async function purgeJobs(
   system: System,
   ids: readonly ActorId[],
-  onBehalfOf?: OnBehalfOf,
+  { onBehalfOf, inFlows }: {
+    readonly onBehalfOf?: OnBehalfOf | undefined;
+    readonly inFlows?: readonly ActorId[];
+  } = {},
 ): Promise<readonly PurgeOutcome[]> {
-  const flows = await flowsOf(system, ids, onBehalfOf);
+  const flows = await flowsOf(system, inFlows ?? await thoseInFlows(system, ids), onBehalfOf);
   const kept = new Map<ActorId, PurgeOutcome>();
   for (const [flowId, jobIds] of flows) {
     const why = await forgetInFlow(system, { flowId, jobIds });
@@ -61,14 +64,17 @@ export async function purgeJobs(
   return outcomes;
 }
 
+async function thoseInFlows(system: System, ids: readonly ActorId[]): Promise<ActorId[]> {
+  return (await system.readAll(ids, { indexOnly: true }))
+    .flatMap((one) => one && labelled(one, label.flow("")) !== undefined ? [one.id] : []);
+}
+
 /** The finished jobs of each flow. Of others a flow need not hear: they refuse by themselves. */
 async function flowsOf(
   system: System,
-  ids: readonly ActorId[],
+  inFlows: readonly ActorId[],
   onBehalfOf: OnBehalfOf | undefined,
 ): Promise<Map<string, ActorId[]>> {
-  const inFlows = (await system.readAll(ids, { indexOnly: true }))
-    .flatMap((one) => one && labelled(one, label.flow("")) !== undefined ? [one.id] : []);
   const flows = new Map<string, ActorId[]>();
   for await (const snapshot of readEach(system, inFlows)) {
     // One that can't be read says so when it is told.
@@ -155,6 +161,6 @@ export async function purgeJob(
   id: string,
   onBehalfOf?: OnBehalfOf,
 ): Promise<PurgeOutcome> {
-  const [outcome] = await purgeJobs(system, [actorId(id)], onBehalfOf);
+  const [outcome] = await purgeJobs(system, [actorId(id)], { onBehalfOf });
   return outcome ?? { kind: "missing" };
 }

@@ -185,6 +185,8 @@ export interface JobFilter {
   /** `child`: a handler has called it; `top`: any other job. */
   readonly level?: "top" | "child";
   readonly idPrefix?: string;
+  /** The id is `idPrefix` and a number below this one (find/numbered.ts). */
+  readonly idCount?: number;
   /** From its first start to its end, or until now, ms. */
   readonly tookAtLeastMs?: number;
   /** Ended at or after, ms. */

@@ -7,7 +7,9 @@ import { setup } from "../../gateway/testing/setup.ts";
 import { createClient, type JobFilter } from "../../sdk/typescript/client.ts";
 import { withQuery } from "../../sdk/typescript/client/address.ts";
 import type { JobActionAnswer, JobMatches } from "../../sdk/typescript/client/api_types.ts";
+import { commandNode } from "../support/command_node.ts";
 import { type Json, only, protocolNode } from "../support/protocol_node.ts";
+import { storeCallsOf } from "../support/store_calls.ts";
 
 const COMMANDS = ["retry", "run", "cancel", "purge", "dismiss", "restore"] as const;
 /** Some jobs are submitted and end before this time, and some after it. */
@@ -86,6 +88,7 @@ async function scene() {
     asOf: { asOf: MIDDLE },
     limit: { limit: 2 },
     idPrefix: { idPrefix: "e" },
+    idCount: { idPrefix: "e", idCount: 3 },
     tookAtLeast: { tookAtLeast: "1s" },
     order: { order: "oldest" },
     by: { by: "priority" },
@@ -286,6 +289,38 @@ Deno.test("a list finds jobs by the beginning of their ids, and by how long they
   await worker.report(again, { kind: "failed", error });
   assert.deepEqual(await ids("tookAtLeast=1s&idPrefix=a-2"), ["a-2"]);
   assert.deepEqual(await ids("tookAtLeast=2s&idPrefix=a-2"), []);
+});
+
+Deno.test("with idCount, a list reads only the jobs of those numbers, in both directions", async () => {
+  const { client, world, send } = commandNode({});
+  const job = (id: string, tags: string[] = []) => ({ id, name: "far", delay: "1d", tags });
+  const numbers = Array.from({ length: 1_200 }, (_, n) => n).filter((n) => n !== 100);
+  await client.submitMany([
+    ...numbers.toReversed().map((n) => job(`a-${n}`, n % 100 === 0 ? ["round"] : [])),
+    ...["a-", "a-01", "a-1x", "b-0"].map((id) => job(id, ["round"])),
+  ]);
+  world.store.find = () => assert.fail("the store was searched");
+  const page = async (query: string) =>
+    await (await send(`http://localhost/jobs?idPrefix=a-&${query}`)).json();
+  const numbersOf = ({ jobs }: { jobs: { id: string }[] }) => jobs.map(({ id }) => +id.slice(2));
+  async function all(query: string) {
+    let last = await page(query);
+    const found = numbersOf(last);
+    while (last.cursor !== null) {
+      found.push(...numbersOf(last = await page(`${query}&cursor=${last.cursor}`)));
+    }
+    return found;
+  }
+  const round = numbers.filter((n) => n % 100 === 0 && n < 1_100);
+  assert.deepEqual(await all("idCount=1100&tag=round&order=oldest&limit=3"), round);
+  assert.deepEqual(await all("idCount=1100&tag=round&limit=4"), round.toReversed());
+  assert.deepEqual(await all("idCount=2000&queued=true&order=oldest&limit=70"), numbers);
+  assert.deepEqual(await all("idCount=1200&tookAtLeast=1s"), []);
+  const query = "idCount=30&order=oldest&limit=3";
+  const second = await page(`${query}&cursor=${(await page(query)).cursor}`);
+  assert.deepEqual(numbersOf(await page(`${query}&before=${second.previous}`)), [0, 1, 2]);
+  assert.equal((await storeCallsOf(world.store, () => all("idCount=30&state=failed"))).reads, 30);
+  assert.equal((await send("http://localhost/jobs?idCount=3")).status, 400);
 });
 
 Deno.test("the time that a job took includes the runs before it continued as new", async () => {

@@ -101,3 +101,47 @@ for (const [size, chars, reads] of [["short", 100, 1], ["long", 10_000, 2]] as c
     assert.equal(count, reads);
   });
 }
+
+Deno.test("a bulk action reads each job once", async () => {
+  const { client, world, pass } = commandNode({});
+  const ids = Array.from({ length: 1_200 }, (_, at) => `j${at}`);
+  await client.submitMany(ids.map((id) => ({ id, name: "far", delay: "1d" })));
+  await pass("1s");
+  async function loadedBy(command: "cancel" | "retry" | "purge", filter: object) {
+    let answer;
+    const { reads } = await storeCallsOf(world.store, async () => {
+      answer = await client.matching(filter).apply(command);
+    });
+    assert.partialDeepStrictEqual(answer, { refused: 0, done: "ids" in filter ? 100 : 1_200 });
+    return reads;
+  }
+  // The search has read them.
+  for (const command of ["cancel", "retry"] as const) {
+    assert.equal(await loadedBy(command, { name: "far" }), 0, command);
+  }
+  assert.equal(await loadedBy("cancel", { ids: ids.slice(0, 100) }), 100);
+  assert.equal(await loadedBy("retry", { ids: ids.slice(0, 100) }), 100);
+  await loadedBy("cancel", { name: "far" });
+  assert.equal(await loadedBy("purge", { name: "far" }), 0);
+});
+
+Deno.test("a job that changes while a bulk action reads its page is read again (system.L2)", async () => {
+  const { client, world } = commandNode({});
+  await client.submitMany(["a", "b"].map((id) => ({ id, name: "far", delay: "1d" })));
+  const find = world.store.find.bind(world.store);
+  const [isRead, isChanged] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  world.store.find = async (query) => {
+    const page = await find(query);
+    if (page.snapshots.length === 2) isRead.resolve(), await isChanged.promise;
+    return page;
+  };
+  const cancelled = client.matching({ name: "far" }).apply("cancel");
+  await isRead.promise;
+  await client.job("a").update({ tags: ["late"] });
+  const calls = await storeCallsOf(world.store, () => (isChanged.resolve(), cancelled));
+  assert.deepEqual([calls.reads, calls.writes], [1, 2]);
+  assert.partialDeepStrictEqual(await client.job("a").get(), {
+    state: "cancelled",
+    tags: ["late"],
+  });
+});

@@ -19,6 +19,7 @@ import type { Store } from "../../store/port.ts";
 import type { HostedCell } from "../cell_host.ts";
 import type { InsertNotice } from "../remote_nodes.ts";
 import { IdleActors } from "./idle_actors.ts";
+import type { ReadKeeper } from "./kept_reads.ts";
 import { charsOf, SnapshotCache } from "./snapshot_cache.ts";
 
 /** A load of more actors is cheap enough as it is. */
@@ -46,13 +47,15 @@ export class SnapshotLoader {
   constructor(
     private readonly store: Pick<Store, "load">,
     private readonly nextInLane: NextInLane,
+    readonly kept: ReadKeeper,
   ) {}
 
   /** Answers `cell` soon (system.L1). A cached snapshot answers at once, and is then dropped. */
   load(cell: HostedCell): void {
     this.#expected.delete(cell.id);
     const idle = this.idle.take(cell.id);
-    const cached = this.#fresh.take(cell.id);
+    const kept = this.kept.take(cell.id);
+    const cached = this.#fresh.take(cell.id) ?? kept;
     if (idle) return cell.loaded(idle.snapshot, idle.state);
     if (cached) return cell.loaded(cached);
     if (this.#asked.push(cell) === 1) queueMicrotask(() => this.#flush());
@@ -102,6 +105,7 @@ export class SnapshotLoader {
   /** Drops the cache, because other nodes may change these actors from now on, or have done so. */
   forgetAll(): void {
     this.idle.clear();
+    this.kept.clear();
     this.#expected.clear();
     this.#fresh.clear();
   }
@@ -110,6 +114,7 @@ export class SnapshotLoader {
   forget(id: ActorId): void {
     this.#expected.delete(id);
     this.#fresh.take(id);
+    this.kept.take(id);
   }
 
   #flush(): void {

@@ -5,6 +5,7 @@ import { FRESH_CHARS_MAX, LOAD_IDS_MAX } from "../../limits.ts";
 import type { Snapshot } from "../../snapshot.ts";
 import { counterSnapshot } from "../../testing/counter.ts";
 import { settle } from "../../testing/virtual_clock.ts";
+import { ReadKeeper } from "./kept_reads.ts";
 import { type NextInLane, SnapshotLoader } from "./snapshot_loader.ts";
 
 function setup(
@@ -12,12 +13,16 @@ function setup(
   next: NextInLane = () => [],
 ) {
   const calls: number[] = [];
-  const loader = new SnapshotLoader({
-    load: (ids) => {
-      calls.push(ids.length);
-      return answer(ids);
+  const loader = new SnapshotLoader(
+    {
+      load: (ids) => {
+        calls.push(ids.length);
+        return answer(ids);
+      },
     },
-  }, next);
+    next,
+    new ReadKeeper({ wallMs: () => 0, hasCell: () => false }),
+  );
   const answers: string[] = [];
   const load = (id: string) =>
     loader.load({

@@ -6459,6 +6459,7 @@ export interface operations {
                 readonly to?: components["schemas"]["Instant"];
                 readonly queued?: "true";
                 readonly idPrefix?: string;
+                readonly idCount?: number;
                 readonly tookAtLeast?: string;
                 readonly order?: "newest" | "oldest";
                 readonly limit?: number;

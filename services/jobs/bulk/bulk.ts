@@ -2,6 +2,7 @@
  * Bulk: one command on every job of a filter, page by page, or a dry run of it.
  *
  * Bounds: as many jobs as the request says, and `PAGES_MAX` pages or `CALL_MS`; the cursor goes on from there.
+ * A job is read once: its actor gets the snapshot of the page, unless it may have changed since.
  * Invariant: services.BK1. A call that has changed a job doesn't reject: its client would repeat it.
  * @module
  */
@@ -13,7 +14,7 @@ import type { Clock } from "../../../runtime/clock.ts";
 import type { ActorId } from "../../../runtime/ids.ts";
 import { FIND_LIMIT_MAX } from "../../../runtime/limits.ts";
 import type { Snapshot } from "../../../runtime/snapshot.ts";
-import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
+import type { ActorSystem, KeptReads } from "../../../runtime/system/actor_system.ts";
 import { ifReadable } from "../../../runtime/unreadable.ts";
 import { AUDIT_IDS_MAX } from "../../limits.ts";
 import { findJobs, isOfFilter } from "../find/find_jobs.ts";
@@ -38,6 +39,7 @@ import { beganMsOf, type BulkRequest, type Needless, type Unmet } from "../reque
 import { RetryWarnings } from "../retry_warnings.ts";
 import { refusalOfStanding, Standings } from "../standing.ts";
 import { isJobId } from "../submit/job_ids.ts";
+import { heldHashOf } from "../submit/unique_ids.ts";
 import {
   hasNothingToResume,
   isChosen,
@@ -93,6 +95,8 @@ export interface BulkResult extends SideEffects, Readonly<Partial<Record<Needles
 }
 
 export interface ChosenJob extends Pick<Snapshot, "id" | "version">, IfItems {
+  /** A retry has to take a unique key back for it. */
+  readonly hasUniqueKey: boolean;
   readonly resumption: Resumption | undefined;
   readonly order: FlowOrder | undefined;
   /** In a plain retry, this takes the place of its own. In another, it follows that. */
@@ -104,7 +108,15 @@ export interface ChosenJob extends Pick<Snapshot, "id" | "version">, IfItems {
 export interface BulkDeps extends Pick<RemovalDeps, "receipts"> {
   readonly system: Pick<
     ActorSystem,
-    "find" | "tallies" | "labelCounts" | "read" | "readAll" | "journal" | "ref" | "sweep"
+    | "find"
+    | "tallies"
+    | "labelCounts"
+    | "read"
+    | "readAll"
+    | "journal"
+    | "ref"
+    | "sweep"
+    | "keepReads"
   >;
   readonly clock: Pick<Clock, "wallMs" | "after">;
   /** Does any command but `cancel` and `purge` (../removal/). Returns for each job why it was not done, if so. */
@@ -120,7 +132,8 @@ export async function applyToAll(deps: BulkDeps, request: BulkRequest): Promise<
   const passes = new Passes(request.cursor);
   const call = new BulkCall(deps, request, passes);
   if (request.ids !== undefined) {
-    await call.take(named(system, request), request.ids);
+    const { ids } = request;
+    await keepingReads(system, (reads) => call.take(named(system, request, reads), ids));
     return call.resultUpTo(null);
   }
   const endMs = clock.wallMs() + CALL_MS;
@@ -129,14 +142,18 @@ export async function applyToAll(deps: BulkDeps, request: BulkRequest): Promise<
   if (cursor === undefined) await call.warnOfPastDeadline();
   for (let pages = 1;; pages++) {
     try {
-      const page = await findJobs(system, {
-        filter: request.filter,
-        ...(within && { within }),
-        order: "oldest",
-        limit: Math.min(request.dryRun ? DRY_PAGE : FIND_LIMIT_MAX, request.limit - call.used),
-        ...(passes.position !== undefined && { cursor: passes.position }),
-      }, clock);
-      await call.takePage(page.snapshots, { isLastPage: page.cursor === null });
+      const page = await keepingReads(system, async (reads) => {
+        const page = await findJobs(system, {
+          filter: request.filter,
+          ...(within && { within }),
+          order: "oldest",
+          limit: Math.min(request.dryRun ? DRY_PAGE : FIND_LIMIT_MAX, request.limit - call.used),
+          ...(passes.position !== undefined && { cursor: passes.position }),
+        }, clock);
+        page.snapshots.forEach(reads.keep);
+        await call.takePage(page.snapshots, { isLastPage: page.cursor === null });
+        return page;
+      });
       if (!passes.advance(page.cursor)) return call.resultUpTo(null);
       cursor = passes.cursor;
       const isEnough = call.used >= request.limit || pages === PAGES_MAX ||
@@ -149,13 +166,24 @@ export async function applyToAll(deps: BulkDeps, request: BulkRequest): Promise<
   }
 }
 
+async function keepingReads<Result>(
+  system: Pick<ActorSystem, "keepReads">,
+  work: (reads: KeptReads) => Promise<Result>,
+): Promise<Result> {
+  const reads = system.keepReads();
+  return await work(reads).finally(reads.close);
+}
+
 /** Those of `ids` that exist, and are of the filter. */
 async function* named(
   system: Pick<ActorSystem, "readAll">,
   { ids, filter }: BulkRequest,
+  reads: KeptReads,
 ): AsyncGenerator<Snapshot> {
   for await (const one of readEach(system, [...new Set(ids)].filter(isJobId))) {
-    if (isOfFilter(one, filter)) yield one;
+    if (!isOfFilter(one, filter)) continue;
+    reads.keep(one);
+    yield one;
   }
 }
 
@@ -247,7 +275,7 @@ class BulkCall {
     const outcomes = new Map<ActorId, Unmet | undefined>();
     const warnings = new Map<ActorId, readonly string[]>();
     /** Of the jobs to act on, as they were read. */
-    const conditions = new Map<ActorId, Pick<ChosenJob, "version" | "ifItems">>();
+    const conditions = new Map<ActorId, Pick<ChosenJob, "version" | "ifItems" | "hasUniqueKey">>();
     const orders = new Map<ActorId, FlowOrder | undefined>();
     /** The flows in which a job waits for a parent by itself. It must not find that parent still failed. */
     const followed = new Set<string | undefined>();
@@ -284,7 +312,11 @@ class BulkCall {
         );
       }
       if (this.#dryRun) continue;
-      conditions.set(id, { version: snapshot.version, ...ifItemsOf(job!, this.request) });
+      conditions.set(id, {
+        version: snapshot.version,
+        hasUniqueKey: heldHashOf(id, job!.spec) !== undefined,
+        ...ifItemsOf(job!, this.request),
+      });
       sizes.set(id, snapshot.head.length + snapshot.body.length);
     }
     const roles = this.#families.rolesOf(plans);

@@ -59,7 +59,11 @@ export class Execution {
     const { filter, onBehalfOf } = this.request;
     const ready = steps.filter((step) => !this.unmet.has(step) && !wouldWindDown(step.known));
     for (const group of groupsOf(ready, ({ known }) => known.chars)) {
-      const outcomes = await purgeJobs(this.system, group.map(({ known }) => known.id), onBehalfOf)
+      const ids = group.map(({ known }) => known.id);
+      const inFlows = group.flatMap(({ known: { id, job } }) =>
+        (job.spec.flowId ?? job.upfront) === undefined ? [] : id
+      );
+      const outcomes = await purgeJobs(this.system, ids, { onBehalfOf, inFlows })
         .catch((error) => group.map(() => unknownAfter(error)));
       for (const [at, outcome] of outcomes.entries()) {
         // A job without retention may be swept as soon as it is cancelled.

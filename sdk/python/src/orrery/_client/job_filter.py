@@ -25,6 +25,7 @@ class JobFilter(TypedDict, total=False):
     finished_to: datetime | None
     queued: Literal[True] | None
     id_prefix: str | None
+    id_count: int | None
     took_at_least: str | None
     order: Literal["newest", "oldest"] | None
 
