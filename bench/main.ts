@@ -15,6 +15,7 @@
  * @module
  */
 import { cpus } from "node:os";
+import { measureBursts } from "./application/bursts.ts";
 import { measureCollect } from "./application/collect.ts";
 import { CASE_JOBS, compare } from "./application/comparison.ts";
 import {
@@ -26,6 +27,7 @@ import {
 } from "./application/fleet.ts";
 import { measureJobOptions } from "./application/job_options.ts";
 import { measureLag } from "./application/lag.ts";
+import { measureMemory } from "./application/memory.ts";
 import type { CaseName } from "./application/program/cases.ts";
 import { buildsOf, CHECKOUT, installProject, useInScenarios } from "./application/project.ts";
 import { measureScale } from "./application/scale.ts";
@@ -62,6 +64,10 @@ import { measureIdleWorkers } from "./workers/idle.ts";
 
 /** Each returns the lines to print. */
 const BENCHMARKS: Readonly<Record<string, (options: BenchOptions) => Promise<string[]>>> = {
+  /** Bursts of plain jobs with pauses, on the first store, beside BullMQ and the commit of `--against`. */
+  "bursts": measureBursts,
+  /** A node's memory in bursts, with large values and five minutes later, beside the commit of `--against`. */
+  "memory": measureMemory,
   /** A fleet of small workers beside a peer: with all jobs submitted at once, and with jobs that arrive one by one. */
   "backlog": measureFleet,
   "steady": (options) => measureFleet(options, STEADY),
