@@ -28,8 +28,8 @@ import {
 } from "./job_fields.ts";
 import { clearingLineOf, readLog } from "./job_log.ts";
 import type { Outcome } from "./link.ts";
-import { generatedIdOf, shownIdOf, storedIdOf } from "./names.ts";
-import { nextRun, promote } from "./next_runs.ts";
+import { fireMsOf, generatedIdsOf, shownIdOf, storedIdOf } from "./names.ts";
+import { nextRun, promote, untilStored } from "./next_runs.ts";
 import { currentChildren, currentJob, failedChildError, whyNoCompletion } from "./open_children.ts";
 import type {
   FinishedStatus,
@@ -332,19 +332,24 @@ export class Job<Data = Unchecked, Result = Unchecked, Name extends string = str
 
   /** Resolves with the job's result, or rejects with its `failedReason`. It needs no events. */
   async waitUntilFinished(_events?: unknown, ttl?: number): Promise<Result> {
-    const { link, link: { queue } } = this.#queue;
-    const isOwn = this.opts.jobId === this.id;
-    const found = isOwn ? undefined : await this.#queue.link.find(this.id);
-    const id = found?.id ?? (isOwn ? storedIdOf(queue, this.id!) : generatedIdOf(queue, this.id!));
     const signal = ttl ? AbortSignal.timeout(ttl) : undefined;
-    const stored = await link.outcome(id, signal).catch((error) => {
+    const stored = await this.#outcome(signal).catch((error) => {
       if (!signal?.aborted) throw error;
       throw new Error(
         `Job wait ${this.name} timed out before finishing, no finish notification arrived after ${ttl}ms (id=${this.id})`,
       );
     });
+    if (stored === undefined) throw missingJobError(this.#queue.toKey(this.id!), "isFinished");
     if (stored.state !== "completed") throw new Error(reasonOf(stored));
     return stored.result as Result;
+  }
+
+  async #outcome(signal: AbortSignal | undefined): Promise<Outcome | undefined> {
+    const [{ link }, id] = [this.#queue, this.id!];
+    if (this.opts.jobId === id) return await link.outcome([storedIdOf(link.queue, id)], signal);
+    const found = await link.find(id);
+    if (found === undefined) await untilStored(link, id, signal);
+    return await link.outcome(found ? [found.id] : generatedIdsOf(link.queue, id), signal);
   }
 
   extendLock(_token: string, duration: number): Promise<number> {
@@ -552,6 +557,12 @@ export function jobAfter(queue: QueueBase, facts: Facts, ended: number): Job {
   );
   if (origin.attemptsMade === undefined && tags.includes("import:bullmq")) warnOnce("plain-import");
   job.timestamp = opts.timestamp || origin.timestamp || new Date(facts.createdAt).getTime();
+  const fireMs = fireMsOf(facts.id);
+  if (fireMs !== undefined) {
+    // BullMQ makes a run before its time, and programs tell their minute by that. A node may make it later.
+    job.timestamp = Math.min(job.timestamp, fireMs - 1);
+    job.opts.delay = fireMs - job.timestamp;
+  } else if (job.repeatJobKey !== undefined) job.opts.delay ??= 0;
   job.priority = priorityIn(tags);
   job.delay = 0;
   job.attemptsMade = attemptsMade + ended - (reset?.made ?? 0);

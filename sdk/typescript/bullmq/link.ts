@@ -179,19 +179,27 @@ export class Link {
     return job && isKept(job) ? job : undefined;
   }
 
-  /** Waits for the job's end, which the node tells even if it has deleted the job since. */
-  async outcome(storedId: string, signal: AbortSignal | undefined): Promise<Outcome> {
+  /**
+   * Waits for the end of the job with one of these ids, which the node tells even if it has deleted the job since.
+   * Undefined: it knows of no such job.
+   */
+  async outcome(
+    storedIds: readonly string[],
+    signal: AbortSignal | undefined,
+  ): Promise<Outcome | undefined> {
     for (let tries = 1;; tries++) {
-      try {
-        const job = await this.sharedPatientClient.job(storedId).ended(signal && { signal });
-        assertValues(job);
-        return job;
-      } catch (error) {
-        if (!(error instanceof RefusedError && error.status === 404)) throw error;
-        if (error.problem["outcome"]) return error.problem["outcome"] as Outcome;
-        if (tries === TRIES_MAX) throw error;
-        await sleep(OUTCOME_PAUSE_MS);
+      for (const id of storedIds) {
+        try {
+          const job = await this.sharedPatientClient.job(id).ended(signal && { signal });
+          assertValues(job);
+          return job;
+        } catch (error) {
+          if (!(error instanceof RefusedError && error.status === 404)) throw error;
+          if (error.problem["outcome"]) return error.problem["outcome"] as Outcome;
+        }
       }
+      if (tries === TRIES_MAX) return undefined;
+      await sleep(OUTCOME_PAUSE_MS);
     }
   }
 

@@ -74,9 +74,10 @@ export function candidatesOf(queue: string, id: string): string[] {
   return /^\w[\w.:@~+=-]{0,199}$/.test(id) && shownIdOf(queue, id) === id ? [own, id] : [own];
 }
 
-/** The stored id of a job that is gone, and that may have had no `jobId`. Those of deduplicated jobs have an `@`. */
-export function generatedIdOf(queue: string, id: string): string {
-  return candidatesOf(queue, id).at(id.includes("@") ? -1 : 0)!;
+/** The possible stored ids of a job that is gone, and may have had no `jobId`. Those of deduplicated jobs have an `@`. */
+export function generatedIdsOf(queue: string, id: string): string[] {
+  const candidates = candidatesOf(queue, id);
+  return runOf(queue, id) ? candidates : [candidates.at(id.includes("@") ? -1 : 0)!];
 }
 
 /** Undefined: the job that programs see as `id` is no run of a scheduler. */
@@ -87,6 +88,12 @@ export function runOf(queue: string, id: string): { scheduleId: string; atMs: nu
 
 export function fireIdOf(scheduleId: string, atMs: number): string {
   return `${scheduleId}@${new Date(atMs).toISOString().replace(".000Z", "Z")}`;
+}
+
+/** The time for which a schedule has made this job. Undefined for all other jobs, also for triggered ones. */
+export function fireMsOf(stored: string): number | undefined {
+  const time = stored.startsWith(SCHEDULE_PREFIX) && /@(\d[^@]*Z)$/.exec(stored)?.[1];
+  return time ? Date.parse(time) : undefined;
 }
 
 /** `label` is a scheduler's id, or what {@link labelOf} has made of a key. */

@@ -6,6 +6,7 @@
  * a crash may repeat the run, but can't lose it.
  * @module
  */
+import { setTimeout as sleep } from "node:timers/promises";
 import {
   type Job as StoredJob,
   RefusedError,
@@ -14,7 +15,7 @@ import {
 } from "../client.ts";
 import { mapSome } from "./children.ts";
 import { originOf } from "./job_fields.ts";
-import type { Link } from "./link.ts";
+import { isUnanswered, type Link } from "./link.ts";
 import { fireIdOf, runOf, shownIdOf, storedIdOf } from "./names.ts";
 import { nextMsOf, read, schedulerJsonOf, unstartedRun } from "./schedulers.ts";
 import { submit } from "./submission.ts";
@@ -22,6 +23,8 @@ import { unless } from "./unless.ts";
 
 /** A run whose promotion breaks off starts this long after its time. */
 const PROMOTION_MS_MAX = 60_000;
+/** How often a wait for a next run looks whether it is due, promoted or gone. */
+const [LOOK_MS_MIN, LOOK_MS_MAX] = [100, 1_000];
 
 /** What a schedule shows of its request, beside its times. */
 const SETTINGS = [
@@ -48,6 +51,22 @@ export async function nextRuns(link: Link, isRough: boolean = false): Promise<St
 export async function nextRun(link: Link, id: string | undefined): Promise<StoredJob | undefined> {
   const schedule = await scheduleBefore(link, id);
   return schedule && await nextRunOf(link, schedule);
+}
+
+/** Resolves when `id` is no scheduler's next time any more: its job is stored, or will never be. */
+export async function untilStored(
+  link: Link,
+  id: string,
+  signal: AbortSignal | undefined,
+): Promise<void> {
+  const run = runOf(link.queue, id);
+  // Before its time, nothing is lost while no node answers.
+  const goOnInOutage = (error: unknown) =>
+    isUnanswered(error) && Date.now() < run!.atMs || Promise.reject(error);
+  while (run !== undefined && await scheduleBefore(link, id).catch(goOnInOutage)) {
+    const pauseMs = Math.min(Math.max(run.atMs - Date.now(), LOOK_MS_MIN), LOOK_MS_MAX);
+    await sleep(pauseMs, undefined, { signal });
+  }
 }
 
 /** Tells whether `id` was a next run. */

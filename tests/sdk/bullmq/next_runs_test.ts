@@ -1,9 +1,10 @@
 /** A scheduler's next run as a delayed job, beside the real BullMQ's. */
 import assert from "node:assert/strict";
 import * as library from "../../../sdk/typescript/bullmq.ts";
+import { jobAfter } from "../../../sdk/typescript/bullmq/job.ts";
 import { isInstalled } from "../../../tools/programs.ts";
 import { Workspace } from "../../support/workspace.ts";
-import { fieldsOf, HOUR_MS, outcomeOf, Scene } from "./scene.ts";
+import { fieldsOf, HOUR_MS, outcomeOf, Scene, until } from "./scene.ts";
 import { compareWorkers } from "./worker_comparison.ts";
 import type { Scenarios } from "./worker_scenarios.ts";
 
@@ -77,6 +78,40 @@ const SCENARIOS: Scenarios = {
     if ("url" in scene.side.connection) assert.notEqual((await add()).id, id);
     return seen;
   },
+  async "its result is awaited before it is due"(scene) {
+    const events = await scene.events();
+    scene.worker(({ data }) => data);
+    const rule = { every: HOUR_MS, startDate: Date.now() + 2_000 };
+    const job = await scene.queue.upsertJobScheduler("s", rule, { data: 7 });
+    return await job.waitUntilFinished(events);
+  },
+  async "its result is awaited until a promotion, or for a `ttl`"(scene) {
+    const events = await scene.events();
+    const job = await scene.queue.upsertJobScheduler("s", LEAP_DAY, TEMPLATE);
+    const result = job.waitUntilFinished(events).catch(String);
+    const late = await job.waitUntilFinished(events, 1_500).catch(String);
+    await job.promote();
+    await scene.run(1, () => 7);
+    return [late, await result];
+  },
+  async "a wait for it rejects if its scheduler is gone"(scene) {
+    const events = await scene.events();
+    const job = await scene.queue.upsertJobScheduler("s", LEAP_DAY);
+    await scene.queue.removeJobScheduler("s");
+    return await job.waitUntilFinished(events).catch(({ message }) =>
+      message.replace(scene.name, "QUEUE")
+    );
+  },
+  async "`timestamp` and `opts.delay` of a run add up to its time"(scene) {
+    const runs: library.Job[] = [];
+    scene.worker((job) => void runs.push(job));
+    await scene.queue.upsertJobScheduler("s", { pattern: "* * * * * *" });
+    await until(() => runs.length > 0);
+    // BullMQ reads its clock twice.
+    return [runs[0]!, (await scene.queue.getJob(runs[0]!.id!))!].map(({ id, timestamp, opts }) =>
+      Math.abs(timestamp + opts.delay! - Number(id!.split(":").at(-1))) < 500
+    );
+  },
 };
 
 Deno.test({
@@ -123,6 +158,35 @@ Deno.test("a promotion and changes of its scheduler", async (test) => {
       const job = await upsert();
       await job.promote();
       assert.notEqual((await upsert()).id, job.id);
+    }
+  });
+});
+
+Deno.test("a scheduler's run", async (test) => {
+  await using workspace = await Workspace.create();
+  const side = { library, connection: { url: (await workspace.start()).url } };
+
+  await test.step("has a result, although it was removed at its end", async () => {
+    for (const rule of [{ every: HOUR_MS, limit: 1 }, { every: HOUR_MS }, LEAP_DAY]) {
+      await using scene = new Scene(side);
+      const job = await scene.queue.upsertJobScheduler("s", rule, {
+        opts: { removeOnComplete: true },
+      });
+      if (rule === LEAP_DAY) await job.promote();
+      await scene.run(1, () => 7);
+      assert.equal(await job.waitUntilFinished(), 7);
+    }
+  });
+
+  await test.step("has a timestamp before its time, however late the node stores it", async () => {
+    await using scene = new Scene(side);
+    const atMs = Date.UTC(2030, 0, 1, 0, 15);
+    const id = `bullmq:${scene.queue.link.queue}:s@2030-01-01T00:15:00Z`;
+    for (const lateMs of [-35, 0, 2, HOUR_MS]) {
+      const facts = { id, name: "a", payload: {}, checkpoint: null, tags: [], maxAttempts: 1 };
+      const job = jobAfter(scene.queue, { ...facts, createdAt: new Date(atMs + lateMs) }, 0);
+      assert.equal(new Date(job.timestamp).getUTCMinutes(), 14);
+      assert.equal(job.timestamp + job.opts.delay!, atMs);
     }
   });
 });
