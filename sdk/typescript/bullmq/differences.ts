@@ -115,6 +115,10 @@ export const APPROXIMATED = {
     "listing a part of the jobs in a state that has over 1,000",
     "The jobs are ordered by when they were created, not by priority or by when they started or ended",
   ],
+  "old-keys": [
+    "reads of BullMQ's keys through your `connection`, while Redis still has the queue",
+    "They show what BullMQ has left in Redis, not Orrery's jobs. When you no longer need BullMQ's keys, delete them, and restart your processes",
+  ],
   "plain-import": [
     "jobs imported without `--keep-ids`",
     "These jobs have new ids, may have changed names, and show no options except `attempts`",
@@ -128,7 +132,7 @@ export const REFUSED = {
     "Use the queue's methods, or a client for your own Redis",
   ],
   "keys": [
-    "`client` commands on BullMQ's own keys, except `EXISTS` of a job; a `SCAN` or `KEYS` that would find such keys",
+    "commands on BullMQ's own keys through `client` or your `connection`, except `EXISTS` of a job, `GET` of its lock, and `ZRANGE` of all schedulers or delayed jobs; a `SCAN` or `KEYS` that would find such keys",
     "Use the queue's methods, such as `getJob`, `getJobs`, `getJobCounts`, `getJobSchedulers` and `obliterate`. To search your own keys, give a pattern that matches only them",
   ],
   "database": [

@@ -1,6 +1,6 @@
 /**
- * KeyGuard: Redis has no jobs, so its answer about BullMQ's keys would be wrong. `EXISTS` of a job is answered from the
- * node, and every other command on these keys is refused before it is sent.
+ * KeyGuard: Redis has no jobs, so its answer about BullMQ's keys would be wrong. `EXISTS` of a job and a few other reads
+ * (key_answers.ts) are answered from the node, and every other command on these keys is refused before it is sent.
  *
  * Intuition: a key under a queue's name may also be the application's. It is a job's if the node has that job.
  * @module
@@ -9,6 +9,7 @@ import { Buffer } from "node:buffer";
 import { reachOfJob } from "./call_order.ts";
 import { mapSome } from "./children.ts";
 import { NotSupportedError } from "./differences.ts";
+import { answerTo } from "./key_answers.ts";
 import {
   isOfQueue,
   JOB_PARTS,
@@ -41,6 +42,12 @@ export interface Command {
   transformReply(reply: unknown): unknown;
 }
 
+const checked = new WeakSet<Command>();
+
+export function isChecked(command: Command): boolean {
+  return checked.has(command);
+}
+
 export class KeyGuard {
   readonly #links = new Map<string, Link>();
 
@@ -57,11 +64,12 @@ export class KeyGuard {
   }
 
   /**
-   * Rejects if one of them is refused, and makes each `EXISTS` count the node's jobs. Undefined if they can be sent as
+   * Rejects if one of them is refused, and makes the others reply with what the node knows. Undefined if they can be sent as
    * they are.
    */
   check(commands: readonly Command[]): Promise<unknown> | undefined {
     const checks = commands.flatMap((command) => this.#checksOf(command));
+    if (checks.length > 0) commands.forEach((command) => checked.add(command));
     return checks.length === 0 ? undefined : mapSome(checks, (check) => check());
   }
 
@@ -80,6 +88,13 @@ export class KeyGuard {
       const key = queueKeyOf(text);
       if (key === undefined) return [];
       const refuse = () => Promise.reject(refusal(name, text));
+      const answer = answerTo(name, key, command.args.slice(1).map(textOf));
+      if (answer) {
+        return [async () => {
+          const reply = await answer(this.#linkOf(key));
+          if (reply !== undefined) correct(command, 0, (_, transform) => transform(reply));
+        }];
+      }
       if (isOfQueue(key)) return [refuse];
       const ownerId = ownerIdOf(key);
       if (ownerId === undefined && OF_STRINGS.test(name)) return [];
@@ -140,18 +155,27 @@ function keysOf(name: string, command: Command): unknown[] {
   return keys.length > 0 || name === command.name ? keys : command.args.slice(0, 1);
 }
 
-/** Redis is asked for a key that it lacks, in case it still has the job from before an import, and its count is raised. */
 function countAsExisting(command: Command, at: number): void {
+  correct(command, at, (raw, transform) => {
+    const count = transform(raw);
+    return typeof count === "number" ? count + 1 : String(Number(String(count)) + 1);
+  });
+}
+
+/** Redis is asked for a key that it lacks, in case it still has the real one from before an import. */
+function correct(
+  command: Command,
+  at: number,
+  replyTo: (raw: unknown, transform: (raw: unknown) => unknown) => unknown,
+): void {
   const key = textOf(command.args[at]);
   const transform = command.transformReply.bind(command);
   command.args[at] = `${key}\0`;
   command.transformReply = (raw) => {
-    const reply = transform(raw);
-    if (typeof reply === "number") return reply + 1;
-    if (String(reply) !== "QUEUED") return String(Number(String(reply)) + 1);
+    if (String(raw) !== "QUEUED") return replyTo(raw, transform);
     // Only a pipeline passes the replies of `EXEC` to their commands.
-    if (!command.inTransaction) throw refusal("exists", key);
-    return reply;
+    if (!command.inTransaction) throw refusal(command.name, key);
+    return transform(raw);
   };
 }
 

@@ -38,6 +38,10 @@ export function noteQueue({ prefix, name }: QueueName): void {
   opened.set(prefix, (opened.get(prefix) ?? new Set<string>()).add(name));
 }
 
+export function isOpened({ prefix, name }: QueueName): boolean {
+  return opened.get(prefix)?.has(name) ?? false;
+}
+
 export function openedQueues(): QueueName[] {
   return [...opened].flatMap(([prefix, names]) => [...names].map((name) => ({ prefix, name })));
 }

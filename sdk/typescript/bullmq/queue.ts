@@ -153,9 +153,7 @@ export class Queue<
     asc: boolean = false,
   ): Promise<JobSchedulerJson<Data>[]> {
     await this.link.order.settled();
-    const all = (await this.link.schedules())
-      .map((schedule) => schedulers.schedulerJsonOf(this.link.queue, schedule))
-      .sort((one, other) => (one.next ?? 0) - (other.next ?? 0) || (one.key < other.key ? -1 : 1));
+    const all = await schedulers.listSchedulers(this.link);
     return rangeOf(asc ? all : all.reverse(), start, end);
   }
 

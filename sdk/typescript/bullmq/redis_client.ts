@@ -6,6 +6,7 @@ import { EventEmitter } from "node:events";
 import { databaseOf } from "./databases.ts";
 import { loadRedis } from "./deps.ts";
 import { NotSupportedError } from "./differences.ts";
+import { watchReplies } from "./given_client.ts";
 import { KeyGuard } from "./key_guard.ts";
 import { isOfQueue, ownerIdOf, queueKeyOf } from "./keys.ts";
 import type { RedisClient, RedisOptions } from "./options.ts";
@@ -26,6 +27,7 @@ const NO_INFO = [
   "redis_version:none",
   "redis_mode:Orrery",
   "os:none",
+  "used_memory_human:0B",
   ...FIGURES.map((name) => `${name}:0`),
 ].join("\r\n");
 
@@ -55,7 +57,9 @@ export class OwnRedis {
   constructor(
     private readonly connection: RedisOptions | undefined,
     private readonly owner: Owner,
-  ) {}
+  ) {
+    watchReplies(connection);
+  }
 
   /** A client that the application has given stays open. */
   close(): void {

@@ -1,6 +1,6 @@
 /**
  * RedisCommands: lets a client of ioredis also take options as objects, such as `set(key, value, { EX: 300 })`, as the
- * clients of recent versions of BullMQ do. Its commands are guarded (key_guard.ts). The application's own client isn't changed.
+ * clients of recent versions of BullMQ do. Its commands are guarded (key_guard.ts). The application's own client gets no new methods.
  * @module
  */
 import type { Unchecked } from "../client/handler_types.ts";

@@ -35,6 +35,8 @@ export class Run {
   outcome: Outcome | undefined;
   /** Only a job from `getNextJob` has one. `release` resolves when the node has stored the job's move. */
   lock: { extend(ms: number): void; release(): Promise<void> } | undefined;
+  /** What its processor gets. */
+  job: { readonly token?: string } | undefined;
   /** Called when the node has stored a result or a failure. */
   onStored: (() => void) | undefined;
   isDiscarded: boolean = false;

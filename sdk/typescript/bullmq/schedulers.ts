@@ -109,6 +109,13 @@ export async function find(link: Link, key: string): Promise<Schedule | undefine
   });
 }
 
+/** In the order of their next runs. */
+export async function listSchedulers(link: Link): Promise<JobSchedulerJson[]> {
+  return (await link.schedules())
+    .map((schedule) => schedulerJsonOf(link.queue, schedule))
+    .sort((one, other) => (one.next ?? 0) - (other.next ?? 0) || (one.key < other.key ? -1 : 1));
+}
+
 /** Tells whether there was one. */
 export async function remove(link: Link, key: string): Promise<boolean> {
   const schedule = await find(link, key);

@@ -380,6 +380,7 @@ export class Worker<Data = Unchecked, Result = Unchecked, Name extends string = 
     const cancellation = (this.#processor?.length ?? 0) > 2 ? cancellationOf(ctx) : undefined;
     const call: Call = ctx[CALL] = { job, run, cancellation };
     setRun(job, run);
+    run.job = job;
     job.processedOn = Date.now();
     if (this.opts.name) job.processedBy = this.opts.name;
     job.token = `${this.id}:${ctx.fence}`;

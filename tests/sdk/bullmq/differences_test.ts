@@ -108,6 +108,19 @@ const APPROXIMATIONS: Record<keyof typeof APPROXIMATED, Use> = {
     await queue.addBulk(Array.from({ length: 1_001 }, (_, data) => ({ name: "a", data })));
     assert.deepEqual((await queue.getWaiting(0, 1)).map(({ data }) => data), [0, 1]);
   },
+  "old-keys": async (scene) => {
+    const sendCommand = ({ resolve }: { resolve(reply: unknown): void }) => resolve(1);
+    const connection = {
+      ...scene.side.connection,
+      sendCommand,
+      defineCommand() {},
+      duplicate() {},
+    };
+    const args = [scene.queueWith({ connection }).keys["wait"]];
+    await new Promise((resolve) =>
+      connection.sendCommand({ name: "llen", args, resolve } as never)
+    );
+  },
   "plain-import": async (scene) => {
     const { client, queue } = scene.queue.link;
     await client.submit("a", {}, { queue, tags: ["import:bullmq"] });

@@ -1,13 +1,15 @@
-/** BullMQ's own keys, through `queue.client`: the real BullMQ's answer, or an error. */
+/** BullMQ's own keys, through `queue.client` and a given client: the real BullMQ's answer, or an error. */
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import * as layer from "../../../sdk/typescript/bullmq.ts";
 import { loadRedis } from "../../../sdk/typescript/bullmq/deps.ts";
+import { createWorker, defineJob } from "../../../sdk/typescript/worker.ts";
 import { isInstalled } from "../../../tools/programs.ts";
 import { RedisProcess } from "../../support/redis_process.ts";
 import { Workspace } from "../../support/workspace.ts";
 import { bullmq5 } from "./deps.ts";
-import { compareOn, HOUR_MS, Scene, withVariable } from "./scene.ts";
+import { behind, proxyOf } from "./proxy.ts";
+import { compareOn, HOUR_MS, Scene, until, withVariable } from "./scene.ts";
 import type { Scenarios } from "./worker_scenarios.ts";
 
 const Redis = await loadRedis<layer.RedisClient>();
@@ -19,7 +21,54 @@ async function withJob(queue: layer.Queue) {
   return { client: await queue.client, key: (name: string) => queue.toKey(name) };
 }
 
+/** A client that the application makes, and gives as `connection`. */
+function clientOf({ side }: Scene): layer.RedisClient & Disposable {
+  const redis = new Redis({ ...side.connection, protocol: 2, maxRetriesPerRequest: null });
+  return Object.assign(redis, { [Symbol.dispose]: () => redis.disconnect() });
+}
+
 const SCENARIOS: Scenarios = {
+  async "a given client and `client` list schedulers and delayed jobs"(scene) {
+    using connection = clientOf(scene);
+    const queue = scene.queueWith({ connection });
+    const { repeat, delayed } = queue.keys;
+    const before = await connection.zrange(repeat, 0, -1);
+    await queue.add("a", {}, { jobId: "late", delay: 2 * HOUR_MS });
+    const { client, key } = await withJob(queue);
+    await queue.add("a", {}, { jobId: "waiting" });
+    await queue.upsertJobScheduler("a", { pattern: "0 3 29 2 *" });
+    await queue.upsertJobScheduler("b", { pattern: "0 2 29 2 *" });
+    await connection.set("own", "1");
+    const answers = [before];
+    for (const redis of [connection, client]) {
+      answers.push([
+        await redis.zrange(repeat, 0, "-1"),
+        await redis.zrangeBuffer(delayed, 0, -1),
+        await redis.exists(key("x"), key("y"), "own"),
+        await redis.pipeline().get("own").zrange(repeat, 0, -1).exec(),
+        await redis.multi().get("own").zrange(repeat, 0, -1).exists(key("x")).exec(),
+      ]);
+    }
+    await connection.multi({ pipeline: false });
+    await connection.get("own");
+    await connection.zrange(repeat, 0, -1);
+    return [answers, await connection.exec()];
+  },
+  async "a job's lock has the processor's token, while it runs"(scene) {
+    using connection = clientOf(scene);
+    const queue = scene.queueWith({ connection });
+    const [client, lock] = [await queue.client, queue.toKey("x:lock")];
+    await queue.add("a", {}, { jobId: "x" });
+    const before = await connection.get(lock);
+    const ends = await scene.run(1, async (_, token) => {
+      return [await connection.get(lock) === token, await client.get(lock) === token];
+    });
+    await queue.add("a", {}, { jobId: "y" });
+    const job = await scene.worker(null as never).getNextJob("mine");
+    const fetched = await connection.get(queue.toKey("y:lock"));
+    await job!.moveToCompleted(1, "mine", false);
+    return [before, ends, fetched, await connection.get(lock)];
+  },
   async "EXISTS knows a job until it is removed"({ queue }) {
     const { client, key } = await withJob(queue);
     const [x, y] = [key("x"), key("y")];
@@ -40,8 +89,7 @@ const SCENARIOS: Scenarios = {
   },
   async "so does the client of another queue, or one that was given"(scene) {
     const { key } = await withJob(scene.queueWith({ prefix: "a:b" }));
-    const connection = new Redis({ ...scene.side.connection, protocol: 2 });
-    using _ = { [Symbol.dispose]: () => connection.disconnect() };
+    using connection = clientOf(scene);
     return await (await scene.queueWith({ connection }, "other").client).exists(key("x"));
   },
   async "an application's keys under `toKey` are its own, and commands keep their order"(scene) {
@@ -88,7 +136,8 @@ async function checkRefusals(scene: Scene): Promise<void> {
     () => client.xread([{ key: key("events"), id: "0" }]),
     () => client.hgetall(key("x")),
     () => client.type(key("x")),
-    () => client.get(key("x:lock")),
+    () => client.pttl(key("x:lock")),
+    () => client.zrange(key("delayed"), 0, 0),
     () => client.lrange(key("x:logs"), 0, -1),
     () => client.del(key("x")),
     () => client.call("ZCARD", key("delayed")),
@@ -132,10 +181,70 @@ Deno.test({
       await using scene = new Scene(ours);
       await checkRefusals(scene);
     });
+    await test.step("a given client throws in place of an empty answer", async () => {
+      await using scene = new Scene(ours);
+      using given = clientOf(scene);
+      const { key } = await withJob(scene.queueWith({ connection: given }));
+      await assert.rejects(given.hgetall(key("meta")), REFUSAL);
+      await assert.rejects(given.hmget(key("x"), "data", "name"), REFUSAL);
+      await assert.rejects(given.type(key("delayed")), REFUSAL);
+      const [[piped], [, [queued]]] = [
+        await given.pipeline().llen(key("wait")).exec(),
+        await given.multi().ping().llen(key("wait")).exec(),
+      ];
+      assert.deepEqual([piped[0]?.code, queued?.code], ["keys", "keys"]);
+      const rest = given.pipeline().hgetall(key("mine")).llen("bull:unopened:wait")
+        .del(key("wait"), key("x")).keys(key("*"));
+      assert.deepEqual(await rest.exec(), [[null, {}], [null, 0], [null, 0], [null, []]]);
+    });
+    await test.step("a list of schedulers outlasts an outage, as a call of Redis does", async () => {
+      let refusals = 6;
+      await using proxy = proxyOf(url, () => {
+        if (refusals-- > 0) return new Response(null, { status: 503 });
+      });
+      Deno.env.set("ORRERY_URL", behind(proxy).connection.url);
+      using _ = { [Symbol.dispose]: () => Deno.env.set("ORRERY_URL", url) };
+      await using scene = new Scene(ours);
+      using given = clientOf(scene);
+      const { keys } = scene.queueWith({ connection: given });
+      assert.deepEqual([await given.zrange(keys.repeat, 0, -1), refusals < 0], [[], true]);
+    });
+    await test.step("the lock of a job that runs elsewhere is refused", async () => {
+      await using scene = new Scene(ours);
+      const { id } = await scene.queue.add("a", {});
+      const gate = scene.gate();
+      const worker = createWorker({
+        url,
+        queues: [scene.queue.link.queue],
+        handlers: [defineJob({ name: "a", run: () => gate.passed })],
+      });
+      await worker.start();
+      await using _ = {
+        [Symbol.asyncDispose]: async () => void (gate.open(), await worker.stop()),
+      };
+      await until(() => scene.queue.getActiveCount());
+      const lock = (await scene.queue.client).get(scene.queue.toKey(`${id}:lock`));
+      await assert.rejects(lock, { code: "keys", message: /another process/ });
+    });
+    await test.step("a given client still reads a queue that BullMQ has in Redis", async () => {
+      await using scene = new Scene(ours);
+      using given = clientOf(scene);
+      const { key } = await withJob(scene.queueWith({ connection: given }));
+      const old = new bullmq5.Queue(scene.name, { connection: given });
+      await using _ = { [Symbol.asyncDispose]: () => old.close() };
+      await old.add("a", {}, { jobId: "old" });
+      await scene.queue.upsertJobScheduler("s", { pattern: "0 2 29 2 *" });
+      assert.deepEqual([await old.getJob("x"), await old.getJobSchedulers()], [undefined, []]);
+      assert.deepEqual([await given.llen(key("wait")), await given.llen(key("active"))], [1, 0]);
+      await scene.queue.add("a", {}, { jobId: "y" });
+      const job = await scene.worker(null as never).getNextJob("mine");
+      assert.equal(await given.get(key(`${job!.id}:lock`)), "mine");
+    });
     await test.step("without a Redis, EXISTS of jobs is answered too", async () => {
       await using scene = new Scene({ library: layer, connection: { url } });
       const { client, key } = await withJob(scene.queue);
       assert.equal(await client.exists(key("x"), key("y")), 1);
+      assert.match(await client.info(), /^used_memory_human:0B/m);
       await assert.rejects(client.exists("own"), { code: "redis" });
       await assert.rejects(client.type(key("repeat")), { code: "redis" });
       client.defineCommand("one", { numberOfKeys: 0, lua: "return 1" });
