@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { MemoryBudget } from "../../runtime/memory/budget.ts";
 import { VirtualClock } from "../../runtime/testing/virtual_clock.ts";
-import { BodyReader, type BodySource, decodeUtf8, mediaType, parseJson } from "./body.ts";
+import { BodyReader, type BodySource, mediaType } from "./body.ts";
+import { decodeUtf8, parseJson } from "./json_body.ts";
 import { Deadlines } from "./deadlines.ts";
 import { Problem } from "./problem.ts";
 import { RequestMemory } from "./request_memory.ts";

@@ -10,7 +10,7 @@ import { type JsonScan, scanJson } from "../../../runtime/json/scan.ts";
 import { checkingJson } from "../../../runtime/json/syntax.ts";
 import { isDeeper } from "../../../runtime/json/text.ts";
 import type { Pacer } from "../../../runtime/pacer.ts";
-import { depthProblem, parseScanned, syntaxProblem, valuesProblem } from "../../http/body.ts";
+import { depthProblem, parseScanned, syntaxProblem, valuesProblem } from "../../http/json_body.ts";
 import { invalid, Problem } from "../../http/problem.ts";
 import {
   BULK_DEPTH_MAX,

@@ -6,7 +6,7 @@
  * @module
  */
 import type { Pacer } from "../../../runtime/pacer.ts";
-import { decodeUtf8, parseJson } from "../../http/body.ts";
+import { decodeUtf8, parseJson } from "../../http/json_body.ts";
 import type { Deadlines } from "../../http/deadlines.ts";
 import { Problem } from "../../http/problem.ts";
 import { JSON_DEPTH_MAX } from "../../limits.ts";

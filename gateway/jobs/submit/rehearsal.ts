@@ -16,7 +16,7 @@ export interface Rehearsed {
 /** Loads the API's rules, which no other command needs. */
 export async function rehearsal(): Promise<(job: unknown) => Rehearsed> {
   const [body, problem, parser, spec, limits, { jobWarnings }] = await Promise.all([
-    import("../../http/body.ts"),
+    import("../../http/json_body.ts"),
     import("../../http/problem.ts"),
     import("./submission_parser.ts"),
     import("../../../actors/job/spec.ts"),
