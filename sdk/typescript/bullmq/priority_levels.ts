@@ -5,6 +5,9 @@
  * neighbours, for good, so a process can remember it. Processes agree on the table through jobs that do nothing: a node
  * gives the id of each version to only one submitter.
  *
+ * Known limit: 1 to 9 must fit in any order of their first use, so 9 gets the last level, and leaves none for 10. To move
+ * it, every process would have to ask before each job, and all waiting jobs and schedules be rewritten at one stroke.
+ *
  * Invariant: bullmq.P1. Of two priorities in a queue's table, the smaller has the earlier level.
  * @module
  */
@@ -19,6 +22,8 @@ import { unless } from "./unless.ts";
 
 const VARIABLE = "ORRERY_BULLMQ_PRIORITIES";
 const LEVELS = PRIORITY_FIRST;
+/** The priorities up to this one are the commonest, so their own levels are kept for them if possible. */
+const COMMON_MAX = 5;
 const BEYOND = BULLMQ_PRIORITY_MAX + 1;
 const RETENTION = { completed: FOR_EVER_MS, failed: FOR_EVER_MS } as const;
 
@@ -119,7 +124,11 @@ export function withLevels(before: Table, added: readonly number[]): Table | und
     if (step === 0) return undefined;
     // No more levels stay free on either side than there are priorities.
     const [earliest, latest] = [above - (upper - priority), below + (priority - lower)];
-    table[priority] = isSmall ? priority : Math.min(latest, Math.max(below + step, earliest));
+    const spread = Math.min(latest, Math.max(below + step, earliest));
+    const isOwnFree = below < priority && priority + end - at <= above;
+    const isFirstLarge = lower <= LEVELS && upper === BEYOND && end === at + 1;
+    if (isSmall || priority <= COMMON_MAX && isOwnFree) table[priority] = priority;
+    else table[priority] = isFirstLarge ? Math.max(spread, COMMON_MAX + 1) : spread;
   }
   return Object.fromEntries(priorities.map((priority) => [priority, table[priority]!]));
 }

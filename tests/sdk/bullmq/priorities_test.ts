@@ -32,6 +32,7 @@ const SCENARIOS: Scenarios = {
   "large ones": oneByOne(2_097_151, 100, 10, 0, 100),
   "close ones": oneByOne(1_002, 1_000, 1_001),
   "small and large ones": oneByOne(10, 9, 1_000, 1, 5),
+  "10, and then 1 to 5": oneByOne(10, 5, 1, 2, 3, 4),
   "1 to 9": oneByOne(9, 1, 5, 8, 2, 7, 3, 6, 4),
   async "any nine in one call"(scene) {
     await addAll(scene.queue, [90, 80, 70, 60, 50, 40, 30, 20, 10, 0]);
@@ -70,6 +71,17 @@ Deno.test("levels keep the order, and any three priorities above 9 get them (bul
     }
   };
   visit({});
+});
+
+Deno.test("1 to 5 and any priority above 9 get levels, in every order", () => {
+  const visit = (table: Record<number, number>, left: number[]) => {
+    for (const [at, one] of left.entries()) {
+      const next = withLevels(table, [one]);
+      assert.ok(next, `${Object.keys(table)} and ${one}`);
+      visit(next, left.toSpliced(at, 1));
+    }
+  };
+  for (const large of [10, 100, 2 ** 21]) visit({}, [1, 2, 3, 4, 5, large]);
 });
 
 Deno.test({
