@@ -12,6 +12,7 @@ import {
 } from "../sdk/typescript/client.ts";
 import { Addresses } from "../sdk/typescript/client/addresses.ts";
 import { isForeign, noNode, problemOf } from "../sdk/typescript/client/failures.ts";
+import { isNodeAnswer } from "../sdk/typescript/client/node_answers.ts";
 import { addressOf, askReady, type ClientOptions } from "../sdk/typescript/client/requester.ts";
 import { wasNotSent } from "../sdk/typescript/client/retry_age.ts";
 import { fetchTransport } from "../sdk/typescript/client/transport.ts";
@@ -108,7 +109,7 @@ export async function exchange(
       });
       const text = await response.text();
       const isNoNode = response.ok
-        ? addresses.areSeveral && isPage(plan.path, response, text)
+        ? isPage(plan, response, text) ?? addresses.areSeveral
         : isForeign(problemOf(response, text)) && await addresses.leaves(visit.url);
       if (isNoNode) throw noNode(response.status);
       visit.end();
@@ -124,14 +125,17 @@ export async function exchange(
   }
 }
 
-/** Tells whether a success isn't a node's, as a maintenance page. */
-function isPage(path: string, { status }: Response, text: string): boolean {
-  if (status === 204 || path === "/metrics") return false;
+/** Tells whether a success isn't a node's, as a maintenance page. Undefined: it isn't JSON, which its reader reports. */
+function isPage(
+  { method, path }: { readonly method?: string; readonly path: string },
+  { status }: Response,
+  text: string,
+): boolean | undefined {
+  if (status === 204 && method === "DELETE" || path === "/metrics") return false;
   try {
-    JSON.parse(text);
-    return false;
+    return !isNodeAnswer(path, status === 204 ? null : JSON.parse(text));
   } catch {
-    return true;
+    return undefined;
   }
 }
 

@@ -122,7 +122,9 @@ Deno.test("logs --follow shows what is logged until the job is over", async () =
   const { code, out } = await run(["logs", "j1", "--follow"], {
     fetch: (input) => {
       if (!String(input).includes("/logs")) {
-        return Promise.resolve(Response.json({ state: asked < 3 ? "running" : "completed" }));
+        return Promise.resolve(
+          Response.json({ id: "j1", state: asked < 3 ? "running" : "completed" }),
+        );
       }
       const lines = pages[asked++]!.map((text) => ({ n: asked, text }));
       return Promise.resolve(Response.json({ lines, next: asked }));
@@ -189,12 +191,12 @@ Deno.test("a node is asked below the path of its address, which needs no http://
 Deno.test("a command exits with 1 when its answer says that it did not happen", async () => {
   for (
     const [command, answer, code] of [
-      ["alert test ops", { delivered: false, error: null }, 1],
-      ["alert test ops", { delivered: true }, 0],
+      ["alert test ops", { jobId: "a", delivered: false, error: null }, 1],
+      ["alert test ops", { jobId: "a", delivered: true }, 0],
       ["webhook test a --json", { delivered: false }, 1],
-      ["handlers reload --json", { problems: [{}] }, 1],
-      ["retry-all --state failed", { refused: 2, cursor: null }, 1],
-      ["retry-all --queue mail", { refused: 2, cursor: null }, 0],
+      ["handlers reload --json", { handlers: [], problems: [{}] }, 1],
+      ["retry-all --state failed", { matched: 2, refused: 2, cursor: null }, 1],
+      ["retry-all --queue mail", { matched: 2, refused: 2, cursor: null }, 0],
     ] as const
   ) {
     const { world } = fakeWorld({ fetch: () => Promise.resolve(Response.json(answer)) });

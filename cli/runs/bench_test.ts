@@ -18,7 +18,7 @@ function halving(failing = 0) {
     if (pathname === "/jobs/counts") {
       done += Math.ceil((taken - done) / 2);
       const counts = { completed: done - Math.min(failing, done), failed: Math.min(failing, done) };
-      return { queues: { q: { ...counts, cancelled: 0 } } };
+      return { states: counts, queues: { q: { ...counts, cancelled: 0 } } };
     }
     const times = { startedAt: "2027-01-01T00:00:00.005Z", runAt: "2027-01-01T00:00:00.000Z" };
     const jobs = Array.from({ length: 3 }, (_, at) => ({

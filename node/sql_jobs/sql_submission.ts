@@ -17,7 +17,7 @@ import { whyOfKeys } from "../../services/jobs/submit/claimed_ids.ts";
 import { sharedKeyHash } from "../../actors/unique/names_driver.ts";
 import { whyReserved } from "../../services/jobs/submit/job_ids.ts";
 import { idempotentJobId } from "../../services/jobs/submit/submission.ts";
-import { parseJson } from "../../gateway/http/body.ts";
+import { parseJson } from "../../gateway/http/json_body.ts";
 import { Problem } from "../../gateway/http/problem.ts";
 import { JSON_DEPTH_MAX } from "../../gateway/limits.ts";
 import { jobId, userDefinedName } from "../../gateway/schemas/fields.ts";

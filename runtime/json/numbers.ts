@@ -37,21 +37,17 @@ function parseByIndexes(text: string, reviver: Reviver): unknown {
   });
 }
 
-/** Older browsers, in which the client may run, lack these functions: written numbers are plain there. */
-const WITHOUT = {
-  rawJSON: Number,
-  isRawJSON: () => false,
-  parse: parseByIndexes,
-};
-// TypeScript's types do not have them yet.
-const { rawJSON, isRawJSON, parse } = ("rawJSON" in JSON ? JSON : WITHOUT) as unknown as {
+// TypeScript's types do not have them yet. Older browsers, in which the client may run, lack them: it needs neither.
+const { rawJSON, isRawJSON } = JSON as unknown as {
   rawJSON(text: string): WrittenNumber;
   isRawJSON(value: unknown): value is WrittenNumber;
-  parse(text: string, reviver: Reviver): unknown;
 };
 
 /** `JSON.parse` with a reviver that gets the source of each number. */
-export const parseWithSource: (text: string, reviver: Reviver) => unknown = parse;
+export const parseWithSource = ("rawJSON" in JSON ? JSON.parse : parseByIndexes) as (
+  text: string,
+  reviver: Reviver,
+) => unknown;
 
 /**
  * Parses `text` as `JSON.parse` does, except that numbers which JavaScript would write differently become {@link
@@ -59,7 +55,7 @@ export const parseWithSource: (text: string, reviver: Reviver) => unknown = pars
  */
 export function parseAsWritten(text: string): unknown {
   if (scanJson(text).hasPlainNumbers) return JSON.parse(text);
-  return parse(
+  return parseWithSource(
     text,
     (_key, value, { source }) =>
       typeof value === "number" && String(value) !== source ? rawJSON(source) : value,
@@ -69,7 +65,7 @@ export function parseAsWritten(text: string): unknown {
 /** The same, except that a number which only loses its form, such as `1.0`, stays plain. */
 export function parseExact(text: string): unknown {
   if (!scanJson(text).mayLoseDigits) return JSON.parse(text);
-  return parse(
+  return parseWithSource(
     text,
     (_key, value, { source }) =>
       typeof value === "number" && !isExact(value, source) ? rawJSON(source) : value,

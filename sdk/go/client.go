@@ -284,7 +284,7 @@ func (c *Client) sendOnce(ctx context.Context, req request, timeout time.Duratio
 	if err != nil {
 		return response{}, c.unreachable(err)
 	}
-	if isPage(res.StatusCode, body) && !req.isUnread {
+	if isPage(req, res.StatusCode, body) {
 		if err = noNodeError(res.StatusCode); visit != nil {
 			err = visit.fail(err)
 		}

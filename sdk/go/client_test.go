@@ -102,7 +102,7 @@ func TestUnknownOutcomeNeverLooksLikeARefusal(t *testing.T) {
 	}
 	equal(t, statusOf(err), http.StatusGatewayTimeout)
 
-	client, again := scripted(`409 {"errors":[{"path":"id"}]}`, `200 {"name":"test","payload":null}`)
+	client, again := scripted(`409 {"errors":[{"path":"id"}]}`, `200 {"id":"a","name":"test","payload":null}`)
 	job := must(testJob.Submit(t.Context(), client, nil, &SubmitOptions{IdempotencyKey: unknown.IdempotencyKey}))
 	equal(t, again.bodies[0], api.bodies[0])
 	contains(t, api.bodies[0], job.ID)
@@ -125,7 +125,7 @@ func TestARepetitionSaysItsAgeAndEndsIfTheJobMayBeDeleted(t *testing.T) {
 	equal(t, isRepetition(api), "[false,false]")
 
 	client, api = scripted(
-		`200 {"errors":[{"index":0,"status":503},{"index":1,"status":504}]}`,
+		`200 {"jobs":[],"errors":[{"index":0,"status":503},{"index":1,"status":504}]}`,
 		`200 {"jobs":[{"index":0}],"errors":[{"index":1,"status":504,"repeatable":false}]}`,
 	)
 	outcomes, _ := client.SubmitMany(t.Context(), slices.Repeat([]JobRequest{testJob.Request(nil, nil)}, 2))
@@ -149,7 +149,7 @@ func TestAllTriesOfAUniqueJobHaveOneTokenAlsoInABatch(t *testing.T) {
 }
 
 func TestAConflictThatIsNotAboutTheIDIsARefusal(t *testing.T) {
-	client, _ := scripted("409", `200 {"errors":[{"index":0,"status":409}]}`)
+	client, _ := scripted("409", `200 {"jobs":[],"errors":[{"index":0,"status":409}]}`)
 	_, err := testJob.Submit(t.Context(), client, nil, nil)
 	equal(t, statusOf(err), http.StatusConflict)
 	_, err = client.SubmitMany(t.Context(), []JobRequest{testJob.Request(nil, nil)})
@@ -158,7 +158,7 @@ func TestAConflictThatIsNotAboutTheIDIsARefusal(t *testing.T) {
 
 func TestConflictAfterALostResponseIsDecidedByThePayload(t *testing.T) {
 	for stored, want := range map[string]int{`{"b": 2, "a": 1}`: 0, `{"a": 9}`: http.StatusConflict} {
-		client, api := scripted("lost", "409", `200 {"name":"test","payload":`+stored+`}`)
+		client, api := scripted("lost", "409", `200 {"id":"a","name":"test","payload":`+stored+`}`)
 		_, err := testJob.Submit(t.Context(), client, object{"a": 1, "b": 2}, &SubmitOptions{ID: "shop/7"})
 		equal(t, err == nil, want == 0)
 		equal(t, statusOf(err), want)
@@ -169,8 +169,8 @@ func TestConflictAfterALostResponseIsDecidedByThePayload(t *testing.T) {
 func TestSubmitManyGivesEachJobAnOutcome(t *testing.T) {
 	client, api := scripted(
 		`200 {"jobs":[{"index":0}],"errors":[{"index":1,"status":504},{"index":2,"status":422},{"index":3,"status":504}]}`,
-		`200 {"errors":[{"index":0,"status":409,"errors":[{"path":"id"}]},{"index":1,"status":503}]}`,
-		`200 {"errors":[{"index":0,"status":503}]}`,
+		`200 {"jobs":[],"errors":[{"index":0,"status":409,"errors":[{"path":"id"}]},{"index":1,"status":503}]}`,
+		`200 {"jobs":[],"errors":[{"index":0,"status":503}]}`,
 	)
 	outcomes, err := client.SubmitMany(t.Context(), slices.Repeat([]JobRequest{testJob.Request(nil, nil)}, 4))
 	contains(t, err.Error(), "jobs[2]")
@@ -184,7 +184,7 @@ func TestSubmitManyGivesEachJobAnOutcome(t *testing.T) {
 }
 
 func TestResultPollsIfThereAreNoEvents(t *testing.T) {
-	client, _ := scripted(`200 {"state":"running"}`, "403", `200 {"state":"completed","result":9007199254740993}`)
+	client, _ := scripted(`200 {"id":"a","state":"running"}`, "403", `200 {"id":"a","state":"completed","result":9007199254740993}`)
 	equal(t, must(JobType[any, int64]{}.Job(client, "j").Result(t.Context())), 9007199254740993)
 }
 
@@ -221,7 +221,7 @@ func TestSignalLogsTheWarningsOfTheNode(t *testing.T) {
 }
 
 func TestDropSignalsSendsItsChoiceAndIsNotRepeated(t *testing.T) {
-	client, api := scripted(`202 {"id":"j"}`, `200 {"dropped":2}`, "lost")
+	client, api := scripted(`202 {"id":"j"}`, `200 {"id":"j","dropped":2}`, "lost")
 	job := must(JobType[int, any]{Name: "order"}.Submit(t.Context(), client, 1, nil))
 	equal(t, must(job.DropSignals(t.Context(), "paid", &DropSignalsOptions{Key: "a&b", OlderThan: time.Minute})), 2)
 	equal(t, api.requests[1].Method+" "+api.requests[1].URL.RequestURI(), "DELETE /api/job/j/signal/paid?key=a%26b&olderThan=60000")

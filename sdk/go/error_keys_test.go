@@ -39,7 +39,7 @@ func TestTheKeyOfAnErrorTellsSinceWhenItsJobMayExist(t *testing.T) {
 	client, _ := scripted(`409 {"errors":[{"path":"id"}]}`, "404")
 	must(testJob.Submit(t.Context(), client, nil, &SubmitOptions{IdempotencyKey: key}))
 
-	unsure := `200 {"errors":[{"index":0,"status":504}]}`
+	unsure := `200 {"jobs":[],"errors":[{"index":0,"status":504}]}`
 	client, _ = scripted(unsure, unsure, unsure)
 	outcomes, err := client.SubmitMany(t.Context(), []JobRequest{testJob.Request(nil, nil)})
 	equal(t, asError[*UnknownOutcomeError](err).IdempotencyKey, "orrery-job-"+outcomes[0].ID)

@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"slices"
+	"strings"
 )
 
 // noNodeError is the cause of a failure at an address that answers, but isn't a node. A proxy may have
@@ -13,10 +15,49 @@ func noNodeError(status int) error {
 	return fmt.Errorf("the server at that address is not an Orrery node: it answered with %d", status)
 }
 
-// isPage tells whether a success isn't a node's, as a maintenance page.
-func isPage(status int, body []byte) bool {
-	isSuccess := status < http.StatusMultipleChoices && status != http.StatusNoContent
-	return isSuccess && !bytes.HasPrefix(body, []byte("{")) && !json.Valid(body)
+// answerMembers is by the first word of a route, in the singular: each of its answers has one of these members.
+var answerMembers = map[string]string{
+	"job":      "id jobs outcomes states matched lines steps entries running",
+	"flow":     "id flows parents",
+	"schedule": "id schedules next occurrences jobId",
+	"queue":    "paused pauses all",
+	"failure":  "id failures",
+	"alert":    "id name alerts rules channels raised jobId",
+	"key":      "keys scopes",
+	"handler":  "handlers pauses",
+	"worker":   "workers pauses",
+}
+
+// isPage tells whether a success isn't a node's, as a maintenance page in HTML or JSON.
+func isPage(req request, status int, body []byte) bool {
+	isEmpty := status == http.StatusNoContent
+	if req.isUnread || status >= http.StatusMultipleChoices || isEmpty && req.method == http.MethodDelete {
+		return false
+	}
+	route, _, _ := strings.Cut(strings.TrimPrefix(req.path, "/"), "?")
+	word, _, _ := strings.Cut(route, "/")
+	if members, ok := answerMembers[strings.TrimSuffix(word, "s")]; ok {
+		return !hasMember(body, strings.Fields(members))
+	}
+	return !isEmpty && !bytes.HasPrefix(body, []byte("{")) && !json.Valid(body)
+}
+
+// hasMember tells whether body is an object with one of the names. It reads no further than to that.
+func hasMember(body []byte, names []string) bool {
+	decoder := json.NewDecoder(bytes.NewReader(body))
+	if opening, _ := decoder.Token(); opening != json.Delim('{') {
+		return false
+	}
+	for {
+		token, _ := decoder.Token()
+		name, isName := token.(string)
+		if slices.Contains(names, name) {
+			return true
+		}
+		if !isName || decoder.Decode(new(json.RawMessage)) != nil {
+			return false
+		}
+	}
 }
 
 // isForeignRefusal tells whether a refusal that wouldn't be repeated isn't a node's. It may be that of a

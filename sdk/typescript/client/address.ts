@@ -11,13 +11,11 @@ export type Query = Readonly<Record<string, string | undefined>>;
 export function withQuery(path: string, query: Readonly<Record<string, unknown>>): string {
   const parameters = new URLSearchParams();
   for (const [name, value] of Object.entries(query)) {
-    if (value === undefined || value === null) continue;
-    for (const one of [value].flat()) {
+    for (const one of [value ?? []].flat()) {
       parameters.append(name, one instanceof Date ? one.toISOString() : String(one));
     }
   }
-  const text = parameters.toString();
-  return text === "" ? path : `${path}?${text}`;
+  return parameters.size === 0 ? path : `${path}?${parameters}`;
 }
 
 /** An id or name as one segment of a path. Throws an `UnsendableError` if it would address something else. */

@@ -11,7 +11,7 @@ function setup(atA: (path: string) => Response, url = ["http://a", "http://b"]) 
     asked.push(hostname + pathname);
     await undefined;
     if (hostname === "a") return atA(pathname);
-    return Response.json({ id: "j", jobs: [{ index: 0, id: "j" }], errors: [] });
+    return Response.json({ id: "j", workers: [], jobs: [{ index: 0, id: "j" }], errors: [] });
   };
   return { asked, client: createClient({ url, fetch: answer, wait: () => Promise.resolve() }) };
 }
@@ -172,7 +172,7 @@ Deno.test("with several addresses, the signals for a job keep the order of their
       if (String(input).endsWith("/readyz")) return Response.json({});
       if (failures-- > 0) throw new TypeError("connection reset");
       got.push(JSON.parse(String(init?.body)));
-      return Response.json({});
+      return Response.json({ id: "j" });
     };
     const wait = () => new Promise<void>((resolve) => setTimeout(resolve));
     const client = createClient({ url, fetch: answer, wait });
@@ -196,7 +196,7 @@ Deno.test("a client asks the other addresses once, and gives that up when it is 
   let asked = 0;
   const answer: typeof fetch = (input, init) => {
     if (new URL(String(input)).hostname === "a") {
-      return Promise.resolve(Response.json({ ready: true }));
+      return Promise.resolve(Response.json({ workers: [], ready: true }));
     }
     asked++;
     init?.signal?.addEventListener("abort", () => givenUp.resolve());

@@ -257,12 +257,12 @@ export class Batcher {
     const text = `{${names}"submissions":[${items}]}`;
     const retryAges = calls.map(({ request }) => request.retryAges[0]);
     const request = { method: "POST", path: "/jobs/batch", text, retryAges } as const;
-    outsideTraces(() => this.#requester.attempt<BatchAnswer | null>(request))
+    outsideTraces(() => this.#requester.attempt<BatchAnswer>(request))
       .then((attempt) => this.#answer(calls, attempt, text.length))
       .then(done, fail);
   }
 
-  #answer(calls: readonly Call[], attempt: Attempt<BatchAnswer | null>, chars: number): void {
+  #answer(calls: readonly Call[], attempt: Attempt<BatchAnswer>, chars: number): void {
     const { outcomes, early } = attempt.kind === "answer" && attempt.body || {};
     // Calls that are retried wait equally long, and so stay together and in order.
     let jitter: number | undefined;

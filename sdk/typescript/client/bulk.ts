@@ -97,7 +97,7 @@ interface Sending {
   readonly retryAge: RetryAge;
   /** An attempt may have made it. */
   isInDoubt: boolean;
-  fate: BulkItemOutcome | undefined;
+  fate?: BulkItemOutcome;
 }
 
 async function submitChunk(
@@ -109,7 +109,6 @@ async function submitChunk(
     text,
     retryAge,
     isInDoubt: false,
-    fate: undefined,
   }));
   let open = all;
   const sinceMs = steadyMs();
@@ -117,10 +116,12 @@ async function submitChunk(
     const beganMs = steadyMs();
     let answer: ApiAnswer<BulkAnswer>;
     try {
-      const text = `[${open.map(({ text }) => text).join()}]`;
-      const request = { method: "POST", path: "/jobs", text, repeatable: true, signal } as const;
       answer = await requester.send({
-        ...request,
+        method: "POST",
+        path: "/jobs",
+        text: `[${open.map(({ text }) => text).join()}]`,
+        repeatable: true,
+        signal,
         retryAges: open.map(({ retryAge }) => retryAge),
       });
     } catch (error) {
@@ -132,9 +133,7 @@ async function submitChunk(
     }
     const { body, doubtful } = answer;
     if (doubtful) open.forEach((item) => item.isInDoubt = true);
-    for (const { index, id, warnings } of body.jobs) {
-      open[index]!.fate = warnings ? { kind: "accepted", id, warnings } : { kind: "accepted", id };
-    }
+    for (const { index, ...job } of body.jobs) open[index]!.fate = { kind: "accepted", ...job };
     const again: Sending[] = [];
     for (const { index, ...problem } of body.errors) {
       const item = open[index]!;

@@ -114,8 +114,12 @@ function stackOf(frames: number): string {
 class Checks {
   readonly waits = new Set<Wait>();
   #cancel: () => void;
+  readonly #attempt: RunningAttempt;
+  readonly #requester: Requester;
 
-  constructor(private readonly attempt: RunningAttempt, private readonly requester: Requester) {
+  constructor(attempt: RunningAttempt, requester: Requester) {
+    this.#attempt = attempt;
+    this.#requester = requester;
     CHECKS.set(attempt, this);
     this.#cancel = attempt.after(FIRST_MS, () => void this.#round());
   }
@@ -124,7 +128,7 @@ class Checks {
     this.waits.delete(wait);
     if (this.waits.size > 0) return;
     this.#cancel();
-    CHECKS.delete(this.attempt);
+    CHECKS.delete(this.#attempt);
   }
 
   /** Never rejects. */
@@ -137,22 +141,22 @@ class Checks {
       const due = first.filter((wait) => wait.patience-- <= 0);
       if (due.length > 0) await this.#check(first, due);
     }
-    if (this.waits.size === 0 || UNCHECKED.has(this.attempt)) return;
-    this.#cancel = this.attempt.after(EVERY_MS, () => void this.#round());
+    if (this.waits.size === 0 || UNCHECKED.has(this.#attempt)) return;
+    this.#cancel = this.#attempt.after(EVERY_MS, () => void this.#round());
   }
 
   async #check(waits: readonly Wait[], due: readonly Wait[]): Promise<void> {
-    const { jobId, attempt } = this.attempt;
+    const { jobId, attempt } = this.#attempt;
     const request = {
       method: "POST",
       path: `/job/${segment(jobId)}/deadlock-check`,
       text: JSON.stringify({ attempt, awaited: waits.map(({ id }) => id) }),
     } as const;
-    const answer = await outsideTraces(() => this.requester.attempt<{ running: boolean }>(request))
+    const answer = await outsideTraces(() => this.#requester.attempt<{ running: boolean }>(request))
       .catch(() => undefined);
     const error = answer?.kind === "refused" ? new RefusedError(answer.problem) : undefined;
     if (error?.kind === "deadlock") { for (const { controller } of due) controller.abort(error); }
     const isOver = answer?.kind === "answer" && answer.body?.running === false;
-    if (isOver || error?.status === 403 || error?.status === 404) UNCHECKED.add(this.attempt);
+    if (isOver || error?.status === 403 || error?.status === 404) UNCHECKED.add(this.#attempt);
   }
 }

@@ -18,16 +18,20 @@ import type { QueryOf } from "./requests.ts";
 
 /** Failed and held jobs, grouped by error. Each call rejects as `Requester.send` does. */
 export class FailureInbox {
-  constructor(private readonly requester: Requester) {}
+  readonly #requester: Requester;
+
+  constructor(requester: Requester) {
+    this.#requester = requester;
+  }
 
   /** The groups; the query's fields are those of `GET /failures`. */
   async list(query: QueryOf<"listFailures"> = {}): Promise<FailureGroups> {
-    return await this.requester.call("GET", withQuery("/failures", query));
+    return await this.#requester.call("GET", withQuery("/failures", query));
   }
 
   /** One group. */
   async get(id: string): Promise<FailureGroup> {
-    return await this.requester.call("GET", `/failures/${segment(id)}`);
+    return await this.#requester.call("GET", `/failures/${segment(id)}`);
   }
 
   /** Raises no alerts for this error for a while; 0 ends the silence. */
@@ -36,7 +40,7 @@ export class FailureInbox {
     json: { readonly for: string | number; readonly note?: string },
   ): Promise<FailureGroup> {
     const path = `/failures/${segment(id)}/silence`;
-    return (await this.requester.send<FailureGroup>({
+    return (await this.#requester.send<FailureGroup>({
       method: "POST",
       path,
       json,
@@ -53,28 +57,34 @@ checkMethods(FailureInbox.prototype, { title: "client.failures" }, {
 
 /** The rules, or the channels, of alerts. Each call rejects as `Requester.send` does. */
 export class AlertSettings<Asked, Shown> {
-  constructor(private readonly requester: Requester, private readonly what: "rules" | "channels") {}
+  readonly #requester: Requester;
+  readonly #what: "rules" | "channels";
+
+  constructor(requester: Requester, what: "rules" | "channels") {
+    this.#requester = requester;
+    this.#what = what;
+  }
 
   /** All of them, those of the configuration file too. */
   async list(): Promise<readonly Shown[]> {
-    const { body } = await this.requester.send<Record<"rules" | "channels", Shown[]>>({
-      path: `/alerts/${this.what}`,
+    const { body } = await this.#requester.send<Record<"rules" | "channels", Shown[]>>({
+      path: `/alerts/${this.#what}`,
     });
-    return body[this.what];
+    return body[this.#what];
   }
 
   /** Creates or replaces one. */
   async put(name: string, json: Asked): Promise<Shown> {
-    return await this.requester.call("PUT", this.#path(name), json);
+    return await this.#requester.call("PUT", this.#path(name), json);
   }
 
   /** Deletes one. */
   async delete(name: string): Promise<void> {
-    await this.requester.send({ method: "DELETE", path: this.#path(name) });
+    await this.#requester.send({ method: "DELETE", path: this.#path(name) });
   }
 
   #path(name: string): string {
-    return `/alerts/${this.what}/${segment(name)}`;
+    return `/alerts/${this.#what}/${segment(name)}`;
   }
 }
 
@@ -90,15 +100,17 @@ export class Alerts {
   readonly rules: AlertSettings<AlertRuleRequest, AlertRule>;
   /** Where they can go. */
   readonly channels: AlertSettings<AlertChannelRequest, AlertChannel>;
+  readonly #requester: Requester;
 
-  constructor(private readonly requester: Requester) {
+  constructor(requester: Requester) {
+    this.#requester = requester;
     this.rules = new AlertSettings(requester, "rules");
     this.channels = new AlertSettings(requester, "channels");
   }
 
   /** Sends a test to a channel: `{delivered, error}`. */
   async test(channel: string): Promise<AlertTestAnswer> {
-    return await this.requester.call("POST", "/alerts/test", { channel });
+    return await this.#requester.call("POST", "/alerts/test", { channel });
   }
 }
 

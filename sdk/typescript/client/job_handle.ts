@@ -39,6 +39,17 @@ import { type BrowserRequest, streamResponse } from "./stream_response.ts";
 
 /** The wait between two looks at a job whose events do not come, ms. */
 const POLL_MS = 1_000;
+const RETRY_FIELDS = {
+  payload: true,
+  fromStart: true,
+  acceptChange: true,
+  resumeFlow: true,
+  fromStep: true,
+  fromTurn: true,
+  rerunId: true,
+  onlyItems: true,
+  onlyFailed: true,
+} as const;
 const OR_ITEM = ". Or it was an item for a list: submitIn can't know the list's job, so look for " +
   "that by its handler";
 const NO_ANSWER = "a signal has no result, and a later job of its key may get it: submit a job " +
@@ -325,10 +336,10 @@ export class JobHandle<Payload = unknown, Result = unknown> {
         readonly onlyFailed?: boolean;
       } = {},
   ): Promise<Job<Payload, Result>> {
-    const { payload, fromStart, acceptChange, resumeFlow, signal } = options;
-    const { fromStep, fromTurn, rerunId, onlyItems, onlyFailed } = options;
-    const rerun = { fromStep, fromTurn, rerunId, onlyItems, onlyFailed };
-    const json = { payload, fromStart, acceptChange, ...rerun, resumeFlow };
+    const { signal } = options;
+    const json = Object.fromEntries(
+      Object.keys(RETRY_FIELDS).map((name) => [name, Reflect.get(options, name)]),
+    );
     const isPlain = Object.values(json).every((value) => value === undefined);
     const job = await this.#ask({
       method: "POST",
@@ -488,18 +499,7 @@ checkMethods(JobHandle.prototype, { title: "job" }, {
   runNow: [SIGNAL],
   cancel: [SIGNAL],
   revoke: [SIGNAL],
-  retry: [{
-    ...SIGNAL,
-    payload: true,
-    fromStart: true,
-    acceptChange: true,
-    resumeFlow: true,
-    fromStep: true,
-    fromTurn: true,
-    rerunId: true,
-    onlyItems: true,
-    onlyFailed: true,
-  }],
+  retry: [{ ...SIGNAL, ...RETRY_FIELDS }],
   complete: [VALUE, { ...SIGNAL, dropSubmissions: true, idempotencyKey: true }],
   update: [VALUE, SIGNAL],
   amend: [VALUE, SIGNAL],

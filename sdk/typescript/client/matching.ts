@@ -80,7 +80,13 @@ export async function purgeWithOptions(
 
 /** The jobs of a filter, however many requests they take. Each call rejects as `Requester.send` does. */
 export class MatchingJobs {
-  constructor(private readonly requester: Requester, private readonly filter: JobFilter) {}
+  readonly #requester: Requester;
+  readonly #filter: JobFilter;
+
+  constructor(requester: Requester, filter: JobFilter) {
+    this.#requester = requester;
+    this.#filter = filter;
+  }
 
   /** How many there are: the jobs that {@link apply} selects, including those that would refuse its command. */
   async count(): Promise<number> {
@@ -116,12 +122,12 @@ export class MatchingJobs {
   }
 
   #retryFilters(): string[] {
-    return RETRY_FILTERS.filter((name) => (this.filter[name] ?? false) !== false);
+    return RETRY_FILTERS.filter((name) => (this.#filter[name] ?? false) !== false);
   }
 
   /** The jobs that a retry selects. */
   async #countByDryRun(): Promise<number> {
-    const dryRun = new MatchingJobs(this.requester, { ...this.filter, dryRun: true });
+    const dryRun = new MatchingJobs(this.#requester, { ...this.#filter, dryRun: true });
     let matched = 0;
     for await (const sum of dryRun.progress("retry")) matched = sum.matched;
     return matched;
@@ -134,12 +140,12 @@ export class MatchingJobs {
         `a count by ${by} can't apply ${ofRetries}: use count(), or leave that out of the filter`,
       );
     }
-    if (Array.isArray(this.filter.where) && this.filter.where.length === 0) {
+    if (Array.isArray(this.#filter.where) && this.#filter.where.length === 0) {
       throw new UnsendableError("where is an empty list: give a condition, or leave where out");
     }
-    for (let query of countQueries(this.filter)) {
+    for (let query of countQueries(this.#filter)) {
       for (;;) {
-        const { body } = await this.requester.send<JobMatches>({
+        const { body } = await this.#requester.send<JobMatches>({
           path: withQuery("/jobs/matches", { ...query, by }),
         });
         yield body;
@@ -162,8 +168,8 @@ export class MatchingJobs {
 
   /** As {@link apply}, with the counts so far after each request. Leaving the loop stops it. */
   async *progress(command: JobCommand): AsyncGenerator<JobActionAnswer> {
-    for (let json = this.filter, counts = NO_COUNTS;;) {
-      const answer = await this.requester.call<JobActionAnswer>(
+    for (let json = this.#filter, counts = NO_COUNTS;;) {
+      const answer = await this.#requester.call<JobActionAnswer>(
         "POST",
         `/jobs/${segment(command)}`,
         json,

@@ -12,7 +12,7 @@
  * client.R5. A request that a node may still handle goes to another node only if the second of the two does nothing.
  * client.R6. A change that may have been accepted isn't repeated at a node of another store.
  * client.R7. With several addresses, a request with an order key is sent only when the earlier ones with that key have ended.
- * client.R8. A success that isn't JSON, and a refusal that isn't a node's at an address that is left, count as no answer.
+ * client.R8. A success that isn't a node's, and a refusal that isn't a node's at an address that is left, count as no answer.
  *
  * Source: RFC 9110 §9.2.2, §10.2.3; exponential backoff with full jitter.
  * @module
@@ -42,6 +42,7 @@ import {
 } from "./failures.ts";
 import { withGuardedStandIns } from "./hidden_values.ts";
 import { writeJson } from "./json_text.ts";
+import { isNodeAnswer } from "./node_answers.ts";
 import { steadyMs } from "./steady_clock.ts";
 import { outsideTraces } from "./trace_context.ts";
 import {
@@ -305,14 +306,9 @@ export class Requester {
 
   /**
    * One attempt, whose headers were checked; a write that only its deadline has stopped is sent again within it. Rejects
-   * with an `UnsendableError`, or the signal's reason.
+   * with an `UnsendableError`, or the signal's reason. `late`: the node's refusal of it, for the time of our own clock.
    */
-  attempt<Body>(request: WrittenRequest): Promise<Attempt<Body>> {
-    return this.#attempt(request);
-  }
-
-  /** `late`: the node's refusal of this attempt, for the time of our own clock. */
-  async #attempt<Body>(request: WrittenRequest, late?: ProblemDocument): Promise<Attempt<Body>> {
+  async attempt<Body>(request: WrittenRequest, late?: ProblemDocument): Promise<Attempt<Body>> {
     const { signal, path } = request;
     signal?.throwIfAborted();
     this.#checked();
@@ -345,10 +341,10 @@ export class Requester {
       // A proxy answers 502 if the node's refusal comes while it is still passing the body on.
       const hasMoreTime = deadline && (isLate || status === 502) &&
         this.#addresses.allowMoreThan(deadline);
-      if (isLate && hasMoreTime) return await this.#attempt(request);
+      if (isLate && hasMoreTime) return await this.attempt(request);
       if (isLate && !deadline && !late) {
         this.#arrival.set(problem.nodeTime as number | undefined);
-        return await this.#attempt(request, problem);
+        return await this.attempt(request, problem);
       }
       if (await this.isLeft(url, problem, signal)) {
         return { kind: "unreachable", url, cause: noNode(status) };
@@ -357,11 +353,14 @@ export class Requester {
     }
     try {
       const body = (status === 204 ? null : this.read(text, request.bigint)) as Body;
-      return { kind: "answer", status, headers, body };
+      if (status === 204 && request.method === "DELETE" || isNodeAnswer(path, body)) {
+        return { kind: "answer", status, headers, body };
+      }
     } catch {
-      this.#addresses.failedAt(url);
-      return { kind: "unreachable", url, cause: noNode(status) };
+      // It isn't even JSON.
     }
+    this.#addresses.failedAt(url);
+    return { kind: "unreachable", url, cause: noNode(status) };
   }
 
   /** Tells whether a refusal counts as no answer (client.R8). Rejects with the signal's reason. */
@@ -518,24 +517,14 @@ function isHarmfulLate(request: WrittenRequest): boolean {
 
 /** Seconds or a date (RFC 9110 §10.2.3), as ms from now; 0 when it says neither. */
 function retryAfterMs(headers: ResponseHead["headers"]): number {
-  const text = headers.get("retry-after");
-  if (text === null) return 0;
-  const ms = /^[0-9]+$/.test(text) ? Number(text) * 1_000 : Date.parse(text) - Date.now();
-  return Number.isFinite(ms) ? Math.max(0, ms) : 0;
+  const text = headers.get("retry-after") ?? "";
+  return Math.max(0, /^\d+$/.test(text) ? Number(text) * 1_000 : Date.parse(text) - Date.now()) ||
+    0;
 }
 
 /** The platform's timer as a {@link Wait}. */
 export function waitMs(ms: number, signal?: AbortSignal): Promise<void> {
-  return new Promise((resolve, reject) => {
-    if (signal?.aborted) return reject(signal.reason);
-    const unwatch = onAbort(signal, () => {
-      clearTimeout(timer);
-      unwatch();
-      reject(signal?.reason);
-    });
-    const timer = setTimeout(() => {
-      unwatch();
-      resolve();
-    }, ms);
-  });
+  let timer: ReturnType<typeof setTimeout>;
+  return unlessAborted(new Promise<void>((resolve) => timer = setTimeout(resolve, ms)), signal)
+    .finally(() => clearTimeout(timer));
 }

@@ -279,16 +279,20 @@ checkMethods(Keys.prototype, { title: "client.keys" }, {
 
 /** The handlers of the node that is asked. Each call rejects as `Requester.send` does. */
 export class NodeHandlers {
-  constructor(private readonly requester: Requester) {}
+  readonly #requester: Requester;
+
+  constructor(requester: Requester) {
+    this.#requester = requester;
+  }
 
   /** `{node, handlers, problems, loading}`: what is loaded, and what is wrong with which file. */
   async get(): Promise<api.Handlers> {
-    return await this.requester.call("GET", "/handlers");
+    return await this.#requester.call("GET", "/handlers");
   }
 
   /** Has the node read its handlers folder again; the same, as it is then. */
   async reload(): Promise<api.Handlers> {
-    return await this.requester.call("POST", "/handlers/reload");
+    return await this.#requester.call("POST", "/handlers/reload");
   }
 }
 

@@ -27,8 +27,8 @@ export class RetryAge {
 
 /** The `Retry-Age` of a request with these jobs; undefined: it needs none. */
 export function retryAgeHeader(retryAges: readonly RetryAge[]): string | undefined {
-  if (retryAges.every(({ ageS }) => ageS === 0)) return undefined;
   const ages = retryAges.map(({ ageS }) => ageS);
+  if (!ages.some(Boolean)) return undefined;
   // The last number holds for the rest.
   while (ages.length > 1 && ages.at(-1) === ages.at(-2)) ages.pop();
   return ages.join();

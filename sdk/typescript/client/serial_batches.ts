@@ -91,12 +91,12 @@ export class SerialBatches {
     // They show the node that the headers of a repetition would reach it.
     const headers = { "batch-token": token, "retry-age": "0" };
     const request = { method: "POST", path: "/jobs/batch", text, headers, signal } as const;
-    const attempt = await this.#requester.attempt<BatchAnswer | null>(request);
+    const attempt = await this.#requester.attempt<BatchAnswer>(request);
     if (attempt.kind === "unreachable") {
       return wasNotSent(attempt.cause) ? [attempt] : jobs.map(() => attempt);
     }
     if (attempt.kind === "answer") {
-      const outcomes = attempt.body?.outcomes;
+      const { outcomes } = attempt.body;
       if (outcomes?.length) return outcomes.map((one) => attemptOf(one, this.#requester.random));
     } else {
       const { status } = attempt.problem;

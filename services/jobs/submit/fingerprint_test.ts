@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { parseJson } from "../../../gateway/http/body.ts";
+import { parseJson } from "../../../gateway/http/json_body.ts";
 import { Problem } from "../../../gateway/http/problem.ts";
 import { Pacer } from "../../../runtime/pacer.ts";
 import { SlowClock } from "../../../runtime/testing/slow_clock.ts";

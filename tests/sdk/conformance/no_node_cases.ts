@@ -87,7 +87,7 @@ export const NO_NODE_CASES: Readonly<Record<string, SharedCase>> = {
   "no node: a read goes on at another address when its own turns so": shared(
     async (scene, start) => {
       const id = await delayedJob(scene);
-      for (const answer of [GONE, PAGE, EMPTY]) {
+      for (const answer of [GONE, PAGE, EMPTY, JSON_PAGE]) {
         const { urls } = await turning(scene, answer);
         assert.equal((await ok<{ id: string }>(start(urls), { call: "get", id })).id, id);
       }
@@ -97,7 +97,7 @@ export const NO_NODE_CASES: Readonly<Record<string, SharedCase>> = {
   "no node: a write that it has answered may have taken effect, and isn't repeated": shared(
     async (scene, start) => {
       const id = await delayedJob(scene);
-      for (const answer of [GONE, PAGE]) {
+      for (const answer of [GONE, PAGE, JSON_PAGE]) {
         const { second, urls } = await turning(scene, answer);
         const client = start(urls);
         assert.deepEqual(await client.call({ call: "cancel", id }), { error: "unreachable" });
@@ -128,22 +128,37 @@ export const NO_NODE_CASES: Readonly<Record<string, SharedCase>> = {
 /** Only for the libraries. */
 export const NO_NODE_LIBRARY_CASES: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
   "no node: a submission whose answer a proxy has replaced exists once": async (scene) => {
-    for (const answer of [GONE, PAGE]) {
+    for (const [at, answer] of [GONE, PAGE, JSON_PAGE].entries()) {
       const { first, urls } = await turning(scene, answer);
       first.holds = async (request) => {
         if (request.path === "/job") await scene.api("POST", "/job", JSON.parse(request.body));
       };
-      await ok(scene.client({ urls }), submission(scene, answer.status));
+      await ok(scene.client({ urls }), submission(scene, at));
     }
-    assert.deepEqual(await payloads(scene), [200, 404]);
+    assert.deepEqual(await payloads(scene), [0, 1, 2]);
   },
 
-  "no node: a page is no answer to a signal, also with one address": async (scene) => {
-    for (const answer of [PAGE, EMPTY]) {
-      const { url } = answerWith(await scene.balancer(), answer);
-      const signal = { call: "signal", id: "any", name: "go", payload: 1 };
-      assert.deepEqual(await scene.client({ url }).call(signal), { error: "unreachable" });
-    }
+  "no node: a page is no answer to a signal or a submission, also with one address": async (
+    scene,
+  ) => {
+    const signal = { call: "signal", id: "any", name: "go", payload: 1 };
+    const others = ["null", "[]", '"id"', '{"status":"ok","data":{"id":"7"}}'];
+    await Promise.all(
+      [
+        PAGE,
+        EMPTY,
+        JSON_PAGE,
+        { status: 204, body: "" },
+        ...others.map((body) => ({ status: 200, body })),
+      ].map(
+        async (answer) => {
+          const client = scene.client({ url: answerWith(await scene.balancer(), answer).url });
+          for (const call of answer === JSON_PAGE ? [signal, submission(scene, 1)] : [signal]) {
+            assert.partialDeepStrictEqual(await client.call(call), { error: "unreachable" });
+          }
+        },
+      ),
+    );
   },
 
   "no node: streams and waits go on at another address, also if checks still pass a page": async (

@@ -23,6 +23,7 @@ from .._values.parsing import parse
 from .._version import SDK_NAME
 from .arrival import LATE, SUBMISSIONS, Arrival
 from .async_connection import AsyncConnection
+from .node_answers import is_node_answer
 from .per_process import PerProcess
 from .plain_response import PlainResponse
 from .pool import Pool
@@ -203,7 +204,11 @@ class Transport:
         # A proxy may answer a check itself.
         needs_json = response.status != 204 and path != "/readyz"
         head = response.status, response.reason, response.headers
-        return self._response(*head, data, seconds, needs_json)
+        answer = self._response(*head, data, seconds, needs_json)
+        needs_members = answer.status < 300 and (answer.status, method) != (204, "DELETE")
+        if needs_members and not is_node_answer(path, answer.body):
+            raise no_node(self.url, answer.status)
+        return answer
 
     def stream(
         self,
