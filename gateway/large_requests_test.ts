@@ -1,5 +1,6 @@
 /** A large request lets the event loop turn, whatever becomes of its items, and gets the answer of a small one. */
 import assert from "node:assert/strict";
+import { PIECE_CHARS } from "../runtime/json/pieces.ts";
 import { SLICE_MS } from "../runtime/pacer.ts";
 import { SlowClock } from "../runtime/testing/slow_clock.ts";
 import { bulkResponseSchema } from "./jobs/job_responses.ts";
@@ -114,4 +115,23 @@ Deno.test("a large variable of GraphQL is checked with pauses, and gives what a 
     assert.match((json["errors"] as Error[])[0]!.message, message);
     assert.ok(clock.turns >= ITEMS / SLICE_MS - 1);
   }
+});
+
+Deno.test("a wide answer of GraphQL is written with pauses, and keeps its digits and errors", async () => {
+  const clock = new SlowClock();
+  const { ask } = setup({ clock });
+  const payload = `{"n":12345678901234567890,"text":"${"x".repeat(PIECE_CHARS)}"}`;
+  await ask("POST /job", { body: `{"id":"j","name":"a","payload":${payload}}` });
+  const answerWith = async (count: number) => {
+    const names = Array.from({ length: count }, (_, at) => `p${at}`);
+    const query = `{ job(id: "j") { ${names.map((name) => `${name}: payload`)} } ` +
+      "jobs(limit: 0) { cursor } }";
+    const before = clock.turns;
+    const { text, json } = await ask("POST /graphql", { body: { query } });
+    assert.ok(text.includes(`"job":{${names.map((name) => `"${name}":${payload}`)}}`));
+    assert.match((json["errors"] as Error[])[0]!.message, /limit/);
+    return clock.turns - before;
+  };
+  await answerWith(1);
+  assert.ok(await answerWith(1) < await answerWith(SLICE_MS + 5));
 });

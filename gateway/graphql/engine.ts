@@ -6,12 +6,15 @@
  * Invariants: graphql.N1. A failure that nobody expected is told to `unexpected`, and tells clients nothing of our
  * inside.
  * graphql.N2. Nothing of a document is executed that is over a bound.
- * graphql.N3. A response is measured before it is written, and replaced by an error if it is too large.
+ * graphql.N3. A response is measured while it is written, and replaced by an error if it is too large.
  *
  * Not here: reading the request (graphql_route.ts); loading this costs, so it is loaded when it is first needed.
  * @module
  */
+import { pacedJson } from "../../runtime/json/paced_driver.ts";
+import { PIECE_CHARS } from "../../runtime/json/pieces.ts";
 import { writesMoreThan } from "../../runtime/json/text.ts";
+import type { Pacer } from "../../runtime/pacer.ts";
 import { jsonText } from "../http/reply.ts";
 import { GRAPHQL_RESPONSE_BYTES_MAX } from "../limits.ts";
 import { complexityError, documentError, TOKENS_MAX } from "./query_complexity.ts";
@@ -60,11 +63,19 @@ export function createEngine(unexpected: (error: unknown, where: string) => void
           const { variables } = context as DocumentContext;
           setParams({ ...params, variables });
         },
-        onExecutionResult: ({ result, setResult }) => {
+        onExecutionResult: async ({ result, setResult, context }) => {
           // A subscription is a stream of small events.
           if (result === undefined || Symbol.asyncIterator in result) return;
-          if (!writesMoreThan(result, GRAPHQL_RESPONSE_BYTES_MAX)) return;
-          setResult({ data: null, errors: [documentError(TOO_LARGE)] }); // (graphql.N3)
+          const { pacer } = context as unknown as DocumentContext;
+          await pacer.pause();
+          if (!writesMoreThan(result, PIECE_CHARS)) return;
+          const stringify = await writerOf(result, pacer);
+          // (graphql.N3)
+          setResult(
+            stringify
+              ? { ...result, stringify }
+              : { data: null, errors: [documentError(TOO_LARGE)] },
+          );
         },
       },
       SUBSCRIPTION_CONDITIONS,
@@ -93,6 +104,20 @@ export function createEngine(unexpected: (error: unknown, where: string) => void
     // Or nginx holds a subscription's events back until there are many.
     answer.headers.set("x-accel-buffering", "no");
     return answer;
+  };
+}
+
+/** Writes a long result's data with pauses; the function adds the errors as Yoga shows them. Undefined: it is too large. */
+async function writerOf(
+  { data, ...rest }: { readonly data?: unknown },
+  pacer: Pacer,
+): Promise<((shown: object) => string) | undefined> {
+  const text = await pacedJson(data, { pacer, bytesMax: GRAPHQL_RESPONSE_BYTES_MAX });
+  if (text === undefined || writesMoreThan(rest, GRAPHQL_RESPONSE_BYTES_MAX - text.length)) return;
+  return (shown) => {
+    const others = JSON.stringify({ ...shown, data: undefined });
+    if (data === undefined) return others;
+    return `${others.slice(0, -1)}${others === "{}" ? "" : ","}"data":${text}}`;
   };
 }
 
