@@ -59,7 +59,9 @@ Deno.test("watch ID says why a job does not begin", async () => {
   const told = Promise.withResolvers<void>();
   const { world, complaints } = fakeWorld({
     fetch: (input) => {
-      if (!String(input).endsWith("/events")) return Promise.resolve(Response.json({ id: "j1", waiting }));
+      if (!String(input).endsWith("/events")) {
+        return Promise.resolve(Response.json({ id: "j1", waiting }));
+      }
       const body = new ReadableStream({
         async start(controller) {
           const send = (data: object) =>

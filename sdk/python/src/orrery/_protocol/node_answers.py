@@ -18,4 +18,6 @@ def is_node_answer(path: str, body: object) -> bool:
     """Whether a node may have answered a request for `path` with that JSON."""
     word = path.removeprefix("/").partition("?")[0].partition("/")[0]
     members = _MEMBERS.get(word.removesuffix("s"))
-    return members is None or (isinstance(body, dict) and not body.keys().isdisjoint(members.split()))
+    if members is None:
+        return True
+    return isinstance(body, dict) and not body.keys().isdisjoint(members.split())
