@@ -41,7 +41,7 @@ export const APPROXIMATED = {
   ],
   "deduplication": [
     "`deduplication`",
-    "A job that is added a moment later may overtake a job with this option. With `keepLastIfActive`, an `add` during a running job creates and returns the next job, which waits until the running job ends. `removeDeduplicationKey` may report success although the `ttl` has passed. A job that should be removed when it ends is kept for one more `ttl`. When a worker deletes a finished job, as for a `count`, its deduplication id is freed",
+    "A job that is added a moment later may overtake a job with this option. With `keepLastIfActive`, an `add` during a running job creates and returns the next job, which waits until the running job ends; its `delay` counts from the `add`. `removeDeduplicationKey` may report success although the `ttl` has passed. A job that should be removed when it ends is kept for one more `ttl`. When a worker deletes a finished job, as for a `count`, its deduplication id is freed",
   ],
   "retry": [
     "`retry` with `priority` or `deduplication`, `retryJobs`",
@@ -49,7 +49,7 @@ export const APPROXIMATED = {
   ],
   "scheduler": [
     "job schedulers and `repeat`",
-    "Until a scheduler's run is due or promoted, it has no events, its `timestamp` isn't final, and you can't wait for its result. A run lacks `opts.delay` and `opts.repeat.count`. A run that is already due may keep its old name and options after an upsert. The runs of an imported scheduler never overlap until you upsert it",
+    "Until a scheduler's run is due or promoted, it has no events, and its `timestamp` isn't final. The final one is a moment before the run's time, not the start of the previous run. A run lacks `opts.repeat.count`. A run that is already due may keep its old name and options after an upsert. The runs of an imported scheduler never overlap until you upsert it",
   ],
   "only-run": [
     "a scheduler whose only run is due at once",
