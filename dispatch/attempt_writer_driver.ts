@@ -31,7 +31,7 @@ import type { AttemptKey, AttemptOutcome, CheckpointMarks } from "../actors/job/
 import type { JobMessage, JobReply } from "../actors/job/messages.ts";
 import { LOG_STREAM } from "../actors/job/state.ts";
 import type { FanOutQuotas } from "../actors/job/quota/quota_counter.ts";
-import { refusalIn, WaitRequests } from "./wait_requests_driver.ts";
+import { type OutcomeCursor, refusalIn, WaitRequests } from "./wait_requests_driver.ts";
 
 /** A write that takes this long has waited for the store, even if it never failed, ms. */
 export const SLOW_WRITE_MS = 1_000;
@@ -97,6 +97,7 @@ export class AttemptWriter {
   #unstored: Batch[] = [];
   #storing: Promise<boolean> | null = null;
   #waitRequests: WaitRequests | undefined;
+  #cursor: OutcomeCursor | undefined;
   /** The latest checkpoint: one that is repeated must not overwrite a later one. */
   #checkpoint: { readonly value: string } & CheckpointMarks = { value: "null" };
   /** Log lines that are not stored yet, oldest first. */
@@ -128,8 +129,9 @@ export class AttemptWriter {
     this.#options = options;
   }
 
-  /** Earlier attempts have stored so many steps, and begun so many waits. */
-  resumeAfter(steps: number, waits = 0): void {
+  /** Earlier attempts have stored so many steps, and begun so many waits. New outcomes come behind `cursor`. */
+  resumeAfter(steps: number, waits = 0, cursor?: OutcomeCursor): void {
+    this.#cursor = cursor;
     this.#steps = steps;
     this.#waits = waits;
   }
@@ -151,7 +153,7 @@ export class AttemptWriter {
       begun: (waits) => this.#waits = waits,
       ask: (message) => this.#ask(message),
       read: (stream, after) => this.#read(stream, after),
-    });
+    }, this.#cursor);
     return this.#waitRequests.answer(request);
   }
 

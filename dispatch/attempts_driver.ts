@@ -54,20 +54,16 @@ import {
   type AttemptWriterOptions,
   type SignalJob,
 } from "./attempt_writer_driver.ts";
-import {
-  decodeLines,
-  type History,
-  type NumberedLine,
-  readHistory,
-  restoresStatus,
-} from "./history.ts";
+import { type History, type NumberedLine, readHistory, restoresStatus } from "./history.ts";
 import { NewsSender } from "./news_driver.ts";
 import { pacedSignals } from "./paced_signals_driver.ts";
 import { type StepFailures, withFailureOf, withFailures } from "./step_failures.ts";
 import { StepNeighbours } from "./step_neighbours_driver.ts";
 import type { HistoryGate } from "./history_gate_driver.ts";
-import { HistoryReader } from "./history_reader_driver.ts";
+import type { HistoryCache } from "./history_cache_driver.ts";
+import { HistoryReader, type HistorySource } from "./history_reader_driver.ts";
 import type { AttemptDispatch } from "./runner.ts";
+import { cursorAfter } from "./wait_requests_driver.ts";
 import type { Slots } from "./slots.ts";
 import { encodeStep, stepStream, withoutValues } from "../actors/job/attempt/step_journal.ts";
 import {
@@ -136,6 +132,7 @@ export interface AttemptsOptions {
   readonly valueBytesMax: number;
   /** Bounds large payloads and results in memory. */
   readonly histories: HistoryGate;
+  readonly historyCache: HistoryCache;
   readonly replayWarnings: { note(line: string, source: WarningSource): void };
   readonly log: (
     level: "warn" | "error",
@@ -182,6 +179,8 @@ interface Attempt {
   steps: AttemptSteps | undefined;
   /** Undefined: it is its job's first, so there are no cooldowns to reset. */
   readonly progress: AttemptProgress | undefined;
+  /** Likewise, it has no history. */
+  readonly history: HistorySource | undefined;
   /** Of the large values in its job's history. */
   largeChars: number;
   /** A worker runs it, and its job has a large input. */
@@ -212,7 +211,7 @@ export class Attempts implements AttemptReports {
   #logTime = { atMs: NaN, text: "" };
   /** By the supervisor that signs their messages. */
   readonly #writerOptions = new Map<InstanceId | undefined, AttemptWriterOptions>();
-  readonly #reader: HistoryReader;
+  readonly reader: HistoryReader;
   readonly #pacedSignal: SignalJob;
   #checkTimed = false;
 
@@ -223,7 +222,7 @@ export class Attempts implements AttemptReports {
         if (kind !== "handled" && kind !== "missing") failed();
       });
     });
-    this.#reader = new HistoryReader(options.system);
+    this.reader = new HistoryReader(options.system, options.historyCache);
     this.#pacedSignal = pacedSignals(options.signal);
   }
 
@@ -270,6 +269,7 @@ export class Attempts implements AttemptReports {
       cooldowns: undefined,
       steps: order.setbacks && new AttemptSteps(order.setbacks),
       progress: hasHistory ? new AttemptProgress(order.checkpoint) : undefined,
+      history: hasHistory ? { key, run, waitSummary: order.waitSummary } : undefined,
       largeChars: 0,
       isPaced: execution.supervisor !== undefined && (inputChars > 0 || !!order.hadLargeInput),
       holdsRoom: false,
@@ -380,6 +380,7 @@ export class Attempts implements AttemptReports {
     attempt.state = "ended";
     attempt.deadlineTimer?.cancel();
     if (attempt.isAtMostOnce) this.#remember(key, "ended");
+    if (attempt.history && isLastUse(attempt.history, outcome)) this.reader.forget(attempt.history);
     this.#unacknowledged++;
     const resultChars = outcome.kind === "ok" ? largeChars(outcome.result) : 0;
     attempt.holdsRoom = this.#options.histories.ended({ token: key.token, lane }, resultChars);
@@ -543,21 +544,19 @@ export class Attempts implements AttemptReports {
     let journal: JournalLine[] | undefined = supervisor === undefined ? undefined : [];
     attempt.largeChars = 0;
     try {
-      await this.#reader.read(order, {
+      await this.reader.read(order, {
         isWanted,
+        unreadable: (error) => this.#unreadable(key, error),
         add: (piece, chars) => {
           if (histories?.grown(reading, chars) === false) return this.ended(key, NO_ROOM);
           historyChars = chars;
-          journal = chars <= SHORT_JOURNAL_CHARS ? journal?.concat(piece) : undefined;
-          try {
-            for (const { n, line } of decodeLines(piece)) {
-              attempt.largeChars += largeChars(
-                "wait" in line ? line.wait.result ?? "" : line.step[1],
-              );
-              lines.push({ n, line: supervisor === undefined ? line : withoutValues(line) });
-            }
-          } catch (error) {
-            this.#unreadable(key, error);
+          if (chars > SHORT_JOURNAL_CHARS) journal = undefined;
+          for (const { n, text, line } of piece) {
+            attempt.largeChars += largeChars(
+              "wait" in line ? line.wait.result ?? "" : line.step[1],
+            );
+            journal?.push({ n, text });
+            lines.push({ n, line: supervisor === undefined ? line : withoutValues(line) });
           }
           if (attempt.largeChars <= HISTORY_VALUES_CHARS_MAX) return;
           const error = { name: "HistoryTooLarge", message: whyTooMuch(attempt.largeChars) };
@@ -596,7 +595,7 @@ export class Attempts implements AttemptReports {
       return this.#unreadable(order.key, error);
     }
     const steps = lines.length - (history.waits?.ended.length ?? 0);
-    this.#writerOf(attempt).resumeAfter(steps, order.waitSummary?.begun);
+    this.#writerOf(attempt).resumeAfter(steps, order.waitSummary?.begun, cursorAfter(lines));
     for (const step of history.steps) attempt.failures = withFailureOf(step, attempt.failures);
     const { valueBytesMax } = this.#options;
     if (history.steps.length > 0) attempt.steps ??= new AttemptSteps();
@@ -664,6 +663,10 @@ export class Attempts implements AttemptReports {
 function whyTooMuch(chars: number): string {
   return `the results above 256 KiB of a job's steps and calls can have ${HISTORY_VALUES_CHARS_MAX} ` +
     `characters together, but have ${chars}. Store them elsewhere, or use ctx.continueAsNew`;
+}
+
+function isLastUse({ waitSummary }: HistorySource, { kind }: AttemptOutcome): boolean {
+  return kind === "ok" || kind === "cancelled" || waitSummary?.historyId === undefined;
 }
 
 function isWarning(line: string): boolean {

@@ -31,28 +31,37 @@ type StepLine = Extract<HistoryLine, { step: KeptStep }>;
 
 /** The lines in the order of their delivery. */
 export function inOrder(lines: readonly HistoryLine[]): readonly HistoryLine[] {
-  const valid = latestSteps(lines);
+  const replaced = replacedSteps(lines);
   const ordered: HistoryLine[] = [];
   for (const line of lines) {
-    if (!("step" in line)) ordered.push(line);
-    else if (valid.has(line)) ordered.splice(line.step[3]?.position ?? ordered.length, 0, line);
+    if (replaced.has(line)) continue;
+    const position = "step" in line ? line.step[3]?.position : undefined;
+    if (position === undefined || position >= ordered.length) ordered.push(line);
+    else ordered.splice(position, 0, line);
   }
   return ordered;
 }
 
 /**
- * One line for each try of a step. A lost attempt's line may be stored while the next attempt runs the step again, even
- * after that one's line. The job has gone on with the result and the position that were reported last.
+ * All lines but one of each try of a step. A lost attempt's line may be stored while the next attempt runs the step again,
+ * even after that one's line. The job has gone on with the result and the position that were reported last.
  */
-function latestSteps(lines: readonly HistoryLine[]): ReadonlySet<StepLine> {
-  const byUse = new Map<string, StepLine>();
+function replacedSteps(lines: readonly HistoryLine[]): ReadonlySet<HistoryLine> {
+  const replaced = new Set<HistoryLine>();
+  // Most are the first try of their name's first use, and need no key to be made at each resumption.
+  const [byName, byKey] = [new Map<string, StepLine>(), new Map<string, StepLine>()];
   for (const line of lines) {
     if (!("step" in line)) continue;
-    const use = tryKeyOf(line.step);
-    const isLate = (line.atMs ?? Infinity) < (byUse.get(use)?.atMs ?? -Infinity);
-    if (!isLate) byUse.set(use, line);
+    const { step } = line;
+    const isFirst = (step[2] ?? 1) === 1 && (step[3]?.try ?? 1) === 1;
+    const latest = isFirst ? byName : byKey;
+    const key = isFirst ? step[0] : tryKeyOf(step);
+    const other = latest.get(key);
+    const isLate = (line.atMs ?? Infinity) < (other?.atMs ?? -Infinity);
+    if (other !== undefined) replaced.add(isLate ? line : other);
+    if (!isLate) latest.set(key, line);
   }
-  return new Set(byUse.values());
+  return replaced;
 }
 
 /** Tells one try of a step from all others of its job's run. */
@@ -68,8 +77,8 @@ export function keyOfTry([name, turn, tries]: StepTry): string {
   return `${turn} ${tries} ${name}`;
 }
 
-function withRerun({ step, atMs }: StepLine, rerun: readonly RerunTry[] = []): KeptStep {
-  if (!isToRerun(rerun, tryOf(step), atMs)) return step;
+function withRerun({ step, atMs }: StepLine, rerun?: readonly RerunTry[]): KeptStep {
+  if (rerun === undefined || !isToRerun(rerun, tryOf(step), atMs)) return step;
   const [name, result, turn, effects = { submitted: [], inner: [] }] = step;
   return [name, result, turn, { ...effects, again: true }];
 }
@@ -80,9 +89,11 @@ export interface NumberedLine {
   readonly line: HistoryLine;
 }
 
+export type DecodedLine = NumberedLine & JournalLine;
+
 /** Throws a `corrupt` fault. */
-export function decodeLines(lines: readonly JournalLine[]): NumberedLine[] {
-  return lines.map(({ n, text }) => ({ n, line: decodeLine(text) }));
+export function decodeLines(lines: readonly JournalLine[]): DecodedLine[] {
+  return lines.map(({ n, text }) => ({ n, text, line: decodeLine(text) }));
 }
 
 /** What an attempt gets of the journal `lines`, which was read after `summary`. Throws a `corrupt` fault. */
@@ -91,7 +102,9 @@ export function readHistory(
   summary: WaitSummary | undefined,
 ): History {
   const ordered = inOrder(lines.map(({ line }) => line));
-  const steps = ordered.flatMap((line) => "step" in line ? [withRerun(line, summary?.rerun)] : []);
+  const steps = ordered.filter((line) => "step" in line).map((line) =>
+    withRerun(line, summary?.rerun)
+  );
   if (summary === undefined) return { steps };
   if ((lines[0]?.n ?? 1) > 1) {
     const message =
@@ -116,7 +129,7 @@ export function readHistory(
     ended.push(
       open.has(outcome.id) || dropped.has(outcome.id)
         ? { id: "", position }
-        : { ...outcome, position },
+        : Object.assign(outcome, { position }),
     );
   });
   const emptyBelow = positionAfter(summary.seenWithoutEmpty);

@@ -17,7 +17,7 @@ import type {
 } from "../actors/job/attempt/waits.ts";
 import type { JobMessage, JobReply } from "../actors/job/messages.ts";
 import type { FanOutQuotas } from "../actors/job/quota/quota_counter.ts";
-import { outcomeOf } from "./history.ts";
+import { type NumberedLine, outcomeOf } from "./history.ts";
 import { decodeLine } from "../actors/job/attempt/step_journal.ts";
 
 /** How often an attempt that runs steps beside open waits asks for their outcomes, ms. */
@@ -45,11 +45,26 @@ export function refusalIn(reply: JobReply): WaitAnswer | undefined {
   return { refusal: { message: reply.refusal, retryable: reply.mayRetry === true } };
 }
 
-export class WaitRequests {
-  /** The journal of steps has `outcomes` outcomes up to line `n`. */
-  #cursor = { n: 0, outcomes: 0 };
+/** The journal of steps has `outcomes` outcomes up to line `n`. */
+export interface OutcomeCursor {
+  readonly n: number;
+  readonly outcomes: number;
+}
 
-  constructor(private readonly job: JobLink) {}
+const START: OutcomeCursor = { n: 0, outcomes: 0 };
+
+export function cursorAfter(lines: readonly NumberedLine[]): OutcomeCursor {
+  const { n, line } = lines.findLast(({ line }) => "wait" in line) ?? {};
+  return line && "wait" in line ? { n: n!, outcomes: line.wait.number } : START;
+}
+
+export class WaitRequests {
+  #cursor: OutcomeCursor;
+
+  /** `cursor`: behind the outcomes that the attempt has begun with. */
+  constructor(private readonly job: JobLink, cursor = START) {
+    this.#cursor = cursor;
+  }
 
   async answer(request: WaitRequest): Promise<WaitAnswer> {
     const { token, ask, read } = this.job;
@@ -143,7 +158,7 @@ export class WaitRequests {
 
   /** At least one, which must exist. */
   async #outcomesAfter(known: number): Promise<readonly WaitOutcome[]> {
-    let { n, outcomes } = this.#cursor.outcomes <= known ? this.#cursor : { n: 0, outcomes: 0 };
+    let { n, outcomes } = this.#cursor.outcomes <= known ? this.#cursor : START;
     const found: WaitOutcome[] = [];
     while (found.length === 0) {
       const lines = await this.job.read(this.job.stepStream, n);

@@ -30,7 +30,7 @@ export interface ActorsOptions extends
   Omit<FeatureNode, "partsOf" | "isForWorkers">,
   Pick<
     AttemptsOptions,
-    "coolDown" | "valueBytesMax"
+    "coolDown" | "valueBytesMax" | "historyCache"
   >,
   Pick<
     JobTerms,

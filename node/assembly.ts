@@ -10,6 +10,7 @@ import type { Quotas } from "../actors/job/quota/quotas_driver.ts";
 import type { JobTemplate, RetryPolicy } from "../actors/job/spec.ts";
 import { requiresAuthentication } from "../config/relations.ts";
 import type { Config } from "../config/schema.ts";
+import { HistoryCache } from "../dispatch/history_cache_driver.ts";
 import { HistoryGate } from "../dispatch/history_gate_driver.ts";
 import type { Slots } from "../dispatch/slots.ts";
 import type { GatewayOptions } from "../gateway/options.ts";
@@ -143,6 +144,7 @@ export function assemble(options: AssemblyOptions): Assembly {
     report: alerts.report,
     failsOnMismatch: options.failsOnMismatch ?? false,
     histories: new HistoryGate(options.memory, (lane) => system.capacityFreed(lane)),
+    historyCache: new HistoryCache(clock, options.memory),
     traceDispatch: traces?.dispatch.bind(traces),
     isOrdered: (queue) => queues.isOrdered(queue),
     currentJobOf: (job): JobTemplate => declarations.currentJobOf(job),

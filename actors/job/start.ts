@@ -116,10 +116,11 @@ export function start(
     startedAtMs: Math.max(context.nowMs, job.runAtMs),
     cancelling: false,
   };
+  const started = withHistoryId(job, running.token);
   const run: Mutable<RunEffect> = {
     kind: "run",
     boot: executor.boot,
-    order: orderOf(job, running, {
+    order: orderOf(started, running, {
       id: context.id,
       fence: context.nextVersion, // (job.J23)
       beginByMs,
@@ -132,10 +133,16 @@ export function start(
   }
   const progress = wasPostponed(job) || isHeld(job) ? job.progress : null;
   return transitionTo(
-    job,
+    started,
     { state: "running", running, startedAtMs: running.startedAtMs, waiting: null, progress },
     { nowMs: context.nowMs, effects: [run] },
   );
+}
+
+function withHistoryId(job: JobState, id: string): JobState {
+  const { waits, run = 1 } = job;
+  if (waits === undefined || waits.history?.run === run) return job;
+  return { ...job, waits: { ...waits, history: { run, id } } };
 }
 
 const NO_STEPS: AttemptOrder["steps"] = [];

@@ -14,6 +14,7 @@ import { VirtualClock } from "../../runtime/testing/virtual_clock.ts";
 import { PLAIN_SYSTEM } from "../../runtime/testing/wiring.ts";
 import { AdmissionByKind } from "../../runtime/wakeups/admission_by_kind.ts";
 import { Attempts, type AttemptsOptions } from "../attempts_driver.ts";
+import { HistoryCache } from "../history_cache_driver.ts";
 import { HistoryGate } from "../history_gate_driver.ts";
 import { Slots } from "../slots.ts";
 import { RemoteWorkers } from "../workers/remote_workers_driver.ts";
@@ -21,11 +22,13 @@ import { claimantOf } from "../../runtime/testing/controlled_store.ts";
 
 /** Memory never runs short, and there are no quotas or cooldowns. */
 export function plainAttemptOptions(clock: Clock) {
+  const memory = new MemoryBudget(clock, Infinity);
   return {
     valueBytesMax: VALUE_BYTES_MAX,
     quotas: NO_QUOTAS,
     coolDown: () => Promise.resolve(),
-    histories: new HistoryGate(new MemoryBudget(clock, Infinity), () => {}),
+    histories: new HistoryGate(memory, () => {}),
+    historyCache: new HistoryCache(clock, memory),
     replayWarnings: { note: () => {} },
   } satisfies Partial<AttemptsOptions>;
 }

@@ -12,6 +12,7 @@ import type { InstanceId } from "../../runtime/ids.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { ALONE_LEVEL } from "../../actors/job/suspicion.ts";
 import type { AttemptsOptions } from "../attempts_driver.ts";
+import type { HistoryReader } from "../history_reader_driver.ts";
 import type { AbortEffect, ConfirmEffect, Runner } from "../runner.ts";
 import { Standby, type StandbyOptions } from "../standby_driver.ts";
 import type { AttemptKey } from "../../actors/job/attempt/attempt.ts";
@@ -96,6 +97,7 @@ export class RemoteWorkers implements Runner {
   readonly nodes: Nodes;
   readonly registry: WorkerRegistry;
   readonly polls: Polls;
+  readonly historyReader: HistoryReader;
   readonly dispatcher: WorkerDispatcher;
   readonly leases: Leases;
   readonly orphans: Orphans;
@@ -118,6 +120,7 @@ export class RemoteWorkers implements Runner {
   constructor(options: RemoteWorkersOptions) {
     const { clock, slots, self, system, attempts } = options;
     this.#options = options;
+    this.historyReader = attempts.reader;
     options.events.subscribe(this.#recent);
     const nodes = this.nodes = options.nodes;
     const registry = this.registry = new WorkerRegistry(clock, nodes);

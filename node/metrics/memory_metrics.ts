@@ -21,6 +21,12 @@ export function memoryMetrics(memory: MemoryBudget): Metric[] {
     },
     {
       kind: "gauge",
+      name: "orrery_memory_cached_bytes",
+      help: "The stored steps that the node keeps in the free part of its memory budget.",
+      read: () => [{ labels: {}, value: memory.cachedBytes }],
+    },
+    {
+      kind: "gauge",
       name: "orrery_memory_waiting_requests",
       help: "Requests that wait for room in the memory budget.",
       read: () => [{ labels: {}, value: memory.waiting }],

@@ -10,6 +10,7 @@
  *     for another, and a claim that waits while holding one of another kind can't deadlock.
  *   runtime.MB3. A claim that is larger than the budget is granted, but is then its owner's only one of that kind.
  *   runtime.MB4. Histories, which last as long as their attempts, leave room for a request of any size.
+ *   runtime.MB5. The cache only borrows a part of what no claim holds, and gives it back at once: no claim waits for it.
  * @module
  */
 import type { Clock } from "../clock.ts";
@@ -24,6 +25,8 @@ export const WAITING_MAX = { owner: 512, all: 1_024 } as const;
 const NEEDED_PART_MAX = 1 / 8;
 /** Twice that, so that such a claim leaves as much free. */
 const REQUESTS_PART = 2 * NEEDED_PART_MAX;
+/** The cache has so much of what no claim holds (runtime.MB5). */
+const SPARE_PART = 1 / 4;
 
 /**
  * What memory is claimed for. `values` are made of a body and outweigh its text. Workers send `reports` and get
@@ -51,6 +54,13 @@ export interface Claim {
   wait(bytes: number, waitMs: number): boolean | Promise<boolean>;
   /** Empties it, because what it stood for is garbage now. Room that was not used is resized away. Idempotent. */
   release(): void;
+}
+
+/** Keeps what can be read again, within {@link MemoryBudget.spareBytes}. */
+export interface Borrower {
+  bytes(): number;
+  /** It has more than is spare now. */
+  shrink(): void;
 }
 
 interface Holding {
@@ -86,6 +96,8 @@ class Sums {
 export class MemoryBudget {
   readonly #clock: Clock;
   #free: number;
+  #held = 0;
+  #borrower: Borrower | undefined;
   readonly #ofOwner = new Sums();
   readonly #ofKind = new Sums();
   readonly #ofOwnerAndKind = new Sums();
@@ -114,6 +126,21 @@ export class MemoryBudget {
   /** The bytes of all claims of a kind. */
   heldFor(kind: ClaimKind): number {
     return this.#ofKind.of(kind);
+  }
+
+  /** The room of the node's cache at present. */
+  get spareBytes(): number {
+    return Math.max(0, this.bytes - this.#held) * SPARE_PART;
+  }
+
+  /** What the cache has of that. */
+  get cachedBytes(): number {
+    return this.#borrower?.bytes() ?? 0;
+  }
+
+  /** A node has one cache (runtime.MB5). */
+  lendTo(cache: Borrower): void {
+    this.#borrower = cache;
   }
 
   /** Large texts of this size were read without a claim, and are about to be garbage. */
@@ -166,11 +193,13 @@ export class MemoryBudget {
       Math.max(holding.counted, growth > 0 ? this.#roomFor(holding) : 0),
     );
     this.#free -= counted - holding.counted;
+    this.#held += growth;
     this.#ofOwner.add(owner, growth);
     this.#ofKind.add(kind, growth);
     this.#ofOwnerAndKind.add(`${kind} ${owner}`, growth);
     holding.bytes = bytes;
     holding.counted = counted;
+    if (this.cachedBytes > this.spareBytes) this.#borrower?.shrink();
     if (growth > 0) return;
     for (const waiter of this.#waiters) {
       if (this.#resize(waiter.holding, waiter.bytes)) waiter.end(true);

@@ -15,7 +15,7 @@ import {
   type ReadSubmission,
   SubmissionRefused,
 } from "../../actors/job/submitting/submit_call.ts";
-import { decodeLines, type History } from "../../dispatch/history.ts";
+import type { History, NumberedLine } from "../../dispatch/history.ts";
 import { HistoryReader } from "../../dispatch/history_reader_driver.ts";
 import {
   type HandedAttempt,
@@ -24,7 +24,6 @@ import {
 } from "../../dispatch/workers/protocol.ts";
 import { actorId } from "../../runtime/ids.ts";
 import { PAGE_BYTES_MAX } from "../../runtime/limits.ts";
-import type { JournalLine } from "../../runtime/store/port.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { ifReadable } from "../../runtime/unreadable.ts";
 import type { JobRecord } from "../jobs/requests.ts";
@@ -38,6 +37,7 @@ const PAGE_JOBS_MAX = 100;
 /** A page ends with the job that brings it to so many characters. */
 const PAGE_CHARS = 2 * 1024 * 1024;
 const HISTORY_CHARS_MAX = 8 * 1024 * 1024;
+const UNREADABLE = "its history can't be read";
 
 type Attempt = HandedAttempt & History;
 
@@ -123,19 +123,21 @@ export class ReplayService {
       fence: 0,
       beginByMs: undefined,
     });
-    const lines: JournalLine[] = [];
-    let fits = true;
+    const lines: NumberedLine[] = [];
+    let [fits, isReadable] = [true, true];
     await this.#histories.read(order, {
-      isWanted: () => fits,
+      isWanted: () => fits && isReadable,
+      unreadable: () => isReadable = false,
       add(more, chars) {
         lines.push(...more);
         fits = chars <= HISTORY_CHARS_MAX;
       },
     });
     if (!fits) return `its history has more than ${HISTORY_CHARS_MAX} characters`;
+    if (!isReadable) return UNREADABLE;
     if (lines.length === 0 && !job.waits?.begun && job.checkpoint === "null") return undefined;
-    const read = ifReadable(() => ({ history: rewind(job, decodeLines(lines)) }));
-    if (read === undefined) return "its history can't be read";
+    const read = ifReadable(() => ({ history: rewind(job, lines) }));
+    if (read === undefined) return UNREADABLE;
     if (read.history === undefined) return "it isn't at a wait, so a replay could do new work";
     if ((await this.system.read(id))?.version !== version) return "it changed while it was read";
     const attempt = handedAttemptOf({ ...order, valueBytesMax: VALUE_BYTES_MAX }, {

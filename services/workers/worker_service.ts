@@ -4,8 +4,7 @@
  */
 import { fallBackTo } from "../../runtime/caught_bug.ts";
 import { covers } from "../../actors/queue/namespaces.ts";
-import { decodeLines, type History, readHistory } from "../../dispatch/history.ts";
-import { stepStream } from "../../actors/job/attempt/step_journal.ts";
+import { type History, readHistory } from "../../dispatch/history.ts";
 import { HANDLER_LANE_LABELS, JOB_KIND } from "../../actors/job/codec.ts";
 import type { LeasedJob, Sender } from "../../dispatch/workers/leases_driver.ts";
 import { POLLS_MAX, WORKERS_MAX } from "../../dispatch/workers/limits.ts";
@@ -29,8 +28,7 @@ import {
 } from "../../dispatch/workers/remote_workers_driver.ts";
 import { deadline } from "../../runtime/async.ts";
 import type { Clock } from "../../runtime/clock.ts";
-import { actorId, type InstanceId } from "../../runtime/ids.ts";
-import { JOURNAL_LINES_MAX } from "../../runtime/limits.ts";
+import type { InstanceId } from "../../runtime/ids.ts";
 import { SMALL_BYTES } from "../../runtime/memory/budget.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { Refused } from "../refused.ts";
@@ -118,7 +116,7 @@ export interface WorkerList {
 
 export interface WorkerServiceDeps {
   readonly clock: Clock;
-  readonly system: Pick<ActorSystem, "readAll" | "journal" | "labelCounts">;
+  readonly system: Pick<ActorSystem, "readAll" | "labelCounts">;
   readonly workers: RemoteWorkers;
   /** Tells whether nobody runs jobs of this name in this queue. */
   readonly isMissing: (name: string, queue: string) => boolean;
@@ -384,13 +382,10 @@ export class WorkerService {
 
   async #withOwnSteps(attempt: HandedAttempt): Promise<Attempts[number]> {
     if (!attempt.hasSteps) return attempt;
-    const lines = attempt.journal ?? await this.#deps.system.journal({
-      id: actorId(attempt.jobId),
-      stream: stepStream(attempt.run),
-      after: 0,
-      limit: JOURNAL_LINES_MAX,
-    });
-    const history = readHistory(decodeLines(lines), attempt.waitSummary);
+    const { token, run, waitSummary, journal } = attempt;
+    const source = { key: parseWorkerToken(token), run, waitSummary };
+    const lines = await this.#deps.workers.historyReader.readWhole(source, journal);
+    const history = readHistory(lines, waitSummary);
     return {
       ...attempt,
       hasSteps: undefined,

@@ -83,8 +83,8 @@ Deno.test("three steps on a worker that waits take five commits, no read and no 
   assert.equal(world.clock.monotonicMs(), beganMs);
 });
 
-for (const [size, chars, reads] of [["short", 100, 1], ["long", 10_000, 2]] as const) {
-  Deno.test(`a worker gets a ${size} history after ${reads} read(s) of its journal`, async () => {
+for (const [size, chars] of [["short", 100], ["long", 10_000]] as const) {
+  Deno.test(`a worker gets a ${size} history after one read of its journal`, async () => {
     const { world: { store }, workerOf, submit, pass } = await protocolNode();
     const { poll, report } = workerOf("one");
     await submit();
@@ -98,7 +98,7 @@ for (const [size, chars, reads] of [["short", 100, 1], ["long", 10_000, 2]] as c
     const attempt = only(await poll());
     assert.equal(only(attempt.steps).result, result);
     assert.ok(!("journal" in attempt));
-    assert.equal(count, reads);
+    assert.equal(count, 1);
   });
 }
 

@@ -249,6 +249,8 @@ export type OpenWaitRef = Pick<WaitOutcome, "id" | "check" | "payloadCheck">;
 /** A job's waits at the start of an attempt. The outcomes are in its journal. */
 export interface WaitSummary
   extends Pick<StoredWaits, "cursors" | "accepted" | "notBegun" | "isLoose" | "lost"> {
+  /** As in `JobWaits.history`; absent: a node of 0.10.0 has started the attempt. */
+  readonly historyId?: string | undefined;
   readonly open: readonly OpenWaitRef[];
   readonly begun: number;
   readonly ended: number;

@@ -345,6 +345,11 @@ export interface JobWaits {
   /** How many waits have begun, and how many outcomes are stored. */
   readonly begun: number;
   readonly ended: number;
+  /**
+   * Tells the journal of this run from all others, also from that of a deleted job with the same id and times, so that
+   * nodes can cache it. `id` is the token of the run's first attempt that began with waits.
+   */
+  readonly history?: { readonly run: number; readonly id: string } | undefined;
   /** How many of the waits that have begun are backoffs of steps; absent: none. */
   readonly backoffs?: number | undefined;
   /** As in {@link WaitSummary}. */
@@ -482,6 +487,7 @@ export function summaryOf(waits: JobWaits): WaitSummary {
     signals: mailbox.length,
     rerun,
     dropped,
+    ...(waits.history && { historyId: waits.history.id }),
     ...(notBegun && { notBegun }),
     ...(waits.cursors && { cursors: waits.cursors }),
     ...(waits.accepted && { accepted: waits.accepted }),
