@@ -58,7 +58,11 @@ interface AnswerView extends Omit<WorkAnswer, "attempts"> {
 type IncomingWork = RouteRequest<
   unknown,
   unknown,
-  { readonly Prefer: boolean; readonly "Slow-Request": SlowRequest | undefined },
+  {
+    readonly Prefer: boolean;
+    readonly "Slow-Request": SlowRequest | undefined;
+    readonly "Kept-Histories": readonly string[] | undefined;
+  },
   z.output<typeof workSchema>
 >;
 
@@ -83,6 +87,10 @@ const SLOW_REQUEST: RequestHeader<SlowRequest | undefined> = {
     const found = headers.get("slow-request")?.match(/^(\S+) (\d{1,6})$/);
     return found ? { node: found[1] as InstanceId, linkMs: Number(found[2]) } : undefined;
   },
+};
+const KEPT_HISTORIES: RequestHeader<readonly string[] | undefined> = {
+  description: "The `keepAs` of the histories that the worker has kept, separated by spaces",
+  read: (headers) => headers.get("kept-histories")?.split(" "),
 };
 
 export function workerRoutes(parts: WorkerRouteParts): Route[] {
@@ -117,7 +125,11 @@ function workRoute(parts: WorkerRouteParts): Route {
     tag: "operations",
     summary: "Poll for jobs, report on them, and send heartbeats, as a worker",
     description: "The page docs/reference/worker-protocol.md describes the protocol.",
-    headers: { Prefer: EARLY_VERDICTS, "Slow-Request": SLOW_REQUEST },
+    headers: {
+      Prefer: EARLY_VERDICTS,
+      "Slow-Request": SLOW_REQUEST,
+      "Kept-Histories": KEPT_HISTORIES,
+    },
     memoryKinds: { body: "reports", answer: "attempts" },
     body: {
       schema: workSchema,
@@ -163,11 +175,11 @@ function workAnswerer({ workers, clock, lifecycle, valueBytesMax }: WorkerRouteP
   const waiting = new WaitingPolls(lifecycle, clock);
   // Not async, and no closure has the body: a poll that waits must not keep it in memory.
   const answer = (
-    { body, headers: { Prefer: readsEarly, "Slow-Request": slowRequest }, raw, memory }:
-      IncomingWork,
+    { body, headers, raw, memory }: IncomingWork,
     { worker, principal, beganMs }: Admitted,
     read: readonly (Report | string)[],
   ): Problem | Promise<AnswerView | LateAnswer<AnswerView>> => {
+    const { Prefer: readsEarly, "Slow-Request": slowRequest, "Kept-Histories": keptIds } = headers;
     const { heartbeat } = body;
     const isStopping = lifecycle.stopping.aborted;
     const isPollOnly = read.length === 0 && heartbeat === undefined;
@@ -189,7 +201,7 @@ function workAnswerer({ workers, clock, lifecycle, valueBytesMax }: WorkerRouteP
       stopPulses?.();
     };
     const answering: Promise<AnswerView> = workers.exchange(
-      { worker, poll, reports, heartbeat, slowRequest },
+      { worker, poll, reports, heartbeat, slowRequest, keptIds },
       {
         opened: !isPollOnly ? undefined : (open) => {
           memory.release();
@@ -218,6 +230,10 @@ function workAnswerer({ workers, clock, lifecycle, valueBytesMax }: WorkerRouteP
       },
     ).then((answer) => {
       stopWatching();
+      // The room was claimed for whole histories, and would count as garbage.
+      if (answer.attempts.some(({ kept }) => kept)) {
+        memory.answer.resize(Math.min(memory.answer.bytes, resultCharsOf(answer.attempts)));
+      }
       const takesSubmitOrder = workers.takesSubmitOrder || undefined;
       return {
         attempts: answer.attempts.map((attempt) => ({ ...attemptView(attempt), takesSubmitOrder })),
@@ -244,6 +260,13 @@ function workAnswerer({ workers, clock, lifecycle, valueBytesMax }: WorkerRouteP
       ? answer(request, admitted, read)
       : read.then<Awaited<ReturnType<typeof answer>>>((all) => answer(request, admitted, all));
   };
+}
+
+function resultCharsOf(attempts: WorkAnswer["attempts"]): number {
+  return attempts.flatMap(({ steps = [], waits }) => [
+    ...steps.map(([, result]) => result),
+    ...waits?.ended.map(({ result = "" }) => result) ?? [],
+  ]).reduce((sum, { length }) => sum + length, 0);
 }
 
 /** The reports that could be read. `refusals` is absent if that is all of them. */

@@ -96,6 +96,12 @@ export const workAnswerSchema = z.object({
       lost: z.array(z.string()).optional(),
       signals: z.int(),
     }).optional(),
+    keepAs: z.string().optional().meta({
+      description: "The worker may keep the history, and name it so in Kept-Histories.",
+    }),
+    kept: z.object({ id: z.string(), steps: z.int(), ended: z.int() }).optional().meta({
+      description: "So many items of that kept history come before `steps` and `waits.ended`.",
+    }),
     parents: jsonText.optional(),
     run: z.int().optional(),
     traceparent: z.string().optional(),

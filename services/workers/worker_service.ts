@@ -4,7 +4,7 @@
  */
 import { fallBackTo } from "../../runtime/caught_bug.ts";
 import { covers } from "../../actors/queue/namespaces.ts";
-import { type History, readHistory } from "../../dispatch/history.ts";
+import { readHistory } from "../../dispatch/history.ts";
 import { HANDLER_LANE_LABELS, JOB_KIND } from "../../actors/job/codec.ts";
 import type { LeasedJob, Sender } from "../../dispatch/workers/leases_driver.ts";
 import { POLLS_MAX, WORKERS_MAX } from "../../dispatch/workers/limits.ts";
@@ -34,6 +34,7 @@ import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { Refused } from "../refused.ts";
 import type { VersionGate } from "../versions/version_gate.ts";
 import { ReportRouter } from "./report_router.ts";
+import { SentHistories, type SentHistory } from "./sent_histories.ts";
 import { TimedPoll } from "./timed_poll.ts";
 
 /** How long a listing waits for another node, ms. */
@@ -51,6 +52,8 @@ export interface WorkRequest {
   readonly reports: readonly Report[];
   readonly heartbeat?: Heartbeat | undefined;
   readonly slowRequest?: SlowRequest | undefined;
+  /** The ids of the histories that the worker has; absent: it keeps none. */
+  readonly keptIds?: readonly string[] | undefined;
 }
 
 /** What the caller of an exchange may take part in. */
@@ -67,7 +70,7 @@ export interface ExchangeHooks {
 }
 
 export interface WorkAnswer {
-  readonly attempts: readonly (HandedAttempt & Partial<History>)[];
+  readonly attempts: readonly (HandedAttempt & Partial<SentHistory>)[];
   readonly verdicts: readonly Verdict[];
   readonly stop: readonly StopOrder[];
   /** This node, if the request had a poll or reports, no heartbeat, and there are others to compare it with. */
@@ -86,7 +89,7 @@ type Attempts = WorkAnswer["attempts"];
 const NONE: readonly never[] = [];
 
 /** A request that was admitted. */
-interface Admitted extends Pick<WorkRequest, "worker" | "poll"> {
+interface Admitted extends Pick<WorkRequest, "worker" | "poll" | "keptIds"> {
   /** Undefined: it has neither reports nor a heartbeat. */
   readonly applied: Promise<Applied> | undefined;
   /** Its worker tells if it was slow. */
@@ -127,6 +130,7 @@ export interface WorkerServiceDeps {
 export class WorkerService {
   readonly #deps: WorkerServiceDeps;
   readonly #router: ReportRouter;
+  readonly #sent = new SentHistories();
 
   constructor(deps: WorkerServiceDeps) {
     this.#deps = deps;
@@ -234,7 +238,7 @@ export class WorkerService {
     this.#admit(request, { isRunning });
     const applied = isRunning ? this.#apply(request) : undefined;
     const isTimed = heartbeat === undefined && (isRunning || poll !== undefined);
-    return { worker, poll, applied, isTimed };
+    return { worker, poll, applied, isTimed, keptIds: request.keptIds };
   }
 
   #apply({ worker, reports, heartbeat }: WorkRequest): Promise<Applied> {
@@ -336,7 +340,7 @@ export class WorkerService {
   #complete(
     attempts: readonly HandedAttempt[],
     { open, waits }: TimedPoll,
-    { worker, applied }: Admitted,
+    { worker, applied, keptIds }: Admitted,
     { roomFor }: ExchangeHooks,
   ): Promise<Attempts> {
     const { clock, workers } = this.#deps;
@@ -344,7 +348,9 @@ export class WorkerService {
     // Verdicts and stop orders don't wait for memory.
     const waitMs = waits ? Math.min(ROOM_WAIT_MS, worker.leaseMs / 4) : 0;
     const completing = attempts.some(({ hasSteps }) => hasSteps)
-      ? this.#withSteps(attempts, { workerId: worker.id, roomFor, waitMs }).catch(fallBackTo(null))
+      ? this.#withSteps(attempts, { workerId: worker.id, roomFor, waitMs, keptIds }).catch(
+        fallBackTo(null),
+      )
       : attempts;
     const both = applied?.then(() => completing) ?? Promise.resolve(completing);
     // A verdict from a node that can't be reached may take longer than a whole lease.
@@ -362,10 +368,13 @@ export class WorkerService {
   /** Without room for their histories, the attempts with large ones are given back, and the others don't wait. */
   async #withSteps(
     attempts: readonly HandedAttempt[],
-    { workerId, roomFor, waitMs }: Pick<ExchangeHooks, "roomFor"> & {
-      workerId: string;
-      waitMs: number;
-    },
+    { workerId, roomFor, waitMs, keptIds }:
+      & Pick<ExchangeHooks, "roomFor">
+      & Pick<WorkRequest, "keptIds">
+      & {
+        workerId: string;
+        waitMs: number;
+      },
   ): Promise<Attempts> {
     const isLarge = ({ historyChars = 0 }: HandedAttempt) => historyChars > SMALL_BYTES;
     const small = attempts.filter((attempt) => !isLarge(attempt));
@@ -376,16 +385,20 @@ export class WorkerService {
       this.#deps.workers.returns.deliver(parseWorkerToken(token).startedOn, { workerId, token });
     }
     return await Promise.all(
-      (fits ? attempts : small).map((attempt) => this.#withOwnSteps(attempt)),
+      (fits ? attempts : small).map((attempt) => this.#withOwnSteps(attempt, keptIds)),
     );
   }
 
-  async #withOwnSteps(attempt: HandedAttempt): Promise<Attempts[number]> {
+  async #withOwnSteps(
+    attempt: HandedAttempt,
+    keptIds: WorkRequest["keptIds"],
+  ): Promise<Attempts[number]> {
     if (!attempt.hasSteps) return attempt;
     const { token, run, waitSummary, journal } = attempt;
     const source = { key: parseWorkerToken(token), run, waitSummary };
     const lines = await this.#deps.workers.historyReader.readWhole(source, journal);
-    const history = readHistory(lines, waitSummary);
+    const sending = { id: source.key.token, lines, keptIds };
+    const history = this.#sent.toSend(readHistory(lines, waitSummary), sending);
     return {
       ...attempt,
       hasSteps: undefined,

@@ -32,8 +32,13 @@ export class Balancer {
   constructor(private readonly options: BalancerOptions) {}
 
   /** Undefined: no answer has come, whether or not the request had its effect. */
-  async post<Body>(path: string, body: string, patienceMs: number): Promise<Body | undefined> {
-    const answer = await this.ask<Body>(path, body, patienceMs);
+  async post<Body>(
+    path: string,
+    body: string,
+    patienceMs: number,
+    headers?: Record<string, string>,
+  ): Promise<Body | undefined> {
+    const answer = await this.ask<Body>(path, body, patienceMs, headers);
     return answer !== undefined && answer.status < 300 ? answer.body : undefined;
   }
 
@@ -42,10 +47,11 @@ export class Balancer {
     path: string,
     body: string | undefined,
     patienceMs: number,
+    headers?: Record<string, string>,
   ): Promise<{ readonly status: number; readonly body: Body } | undefined> {
     const init = body === undefined
       ? {}
-      : { method: "POST", body, headers: { "content-type": "application/json" } };
+      : { method: "POST", body, headers: { "content-type": "application/json", ...headers } };
     const connection = await this.open(path, init, patienceMs);
     if (connection === undefined) return undefined;
     const decoder = new TextDecoder();

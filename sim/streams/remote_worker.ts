@@ -8,6 +8,7 @@ import { delay } from "../../runtime/async.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { Attempts } from "../../sdk/typescript/worker/attempts.ts";
 import { Events } from "../../sdk/typescript/worker/events.ts";
+import { KeptHistories } from "../../sdk/typescript/worker/kept_histories.ts";
 import { type LaneName, Outbox } from "../../sdk/typescript/worker/outbox.ts";
 import type { Answer } from "../../sdk/typescript/worker/protocol.ts";
 import { settingsOf } from "../../sdk/typescript/worker/settings.ts";
@@ -73,12 +74,15 @@ export class RemoteWorker {
     void this.#beat();
   }
 
-  async #send(fields: string, waitMs = 0): Promise<Answer | undefined> {
+  async #send(fields: string, waitMs = 0, kept?: string): Promise<Answer | undefined> {
     const { balancer, time } = this.#options;
     const body = `{"worker":${this.#declaration},${fields}}`;
-    const answer = time.nowMs < this.cutUntilMs
-      ? undefined
-      : await balancer.post<Answer>("/work", body, waitMs + PATIENCE_MS);
+    const answer = time.nowMs < this.cutUntilMs ? undefined : await balancer.post<Answer>(
+      "/work",
+      body,
+      waitMs + PATIENCE_MS,
+      kept ? { "kept-histories": kept } : {},
+    );
     await delay(answer === undefined ? BACKOFF_MS : 0, { clock: this.#clock });
     for (const order of answer?.stop ?? []) this.#attempts.obey(order);
     return answer;
@@ -95,15 +99,20 @@ export class RemoteWorker {
   }
 
   async #poll(): Promise<never> {
+    const kept = new KeptHistories(this.#clock, 0);
     for (;;) {
       while (this.#attempts.running >= CONCURRENCY) await delay(BACKOFF_MS, { clock: this.#clock });
       const free = CONCURRENCY - this.#attempts.running;
       const poll = { number: this.#finishedPoll + 1, free, waitMs: POLL_WAIT_MS };
-      const answer = await this.#send(`"poll":${JSON.stringify(poll)}`, POLL_WAIT_MS);
+      const answer = await this.#send(
+        `"poll":${JSON.stringify(poll)}`,
+        POLL_WAIT_MS,
+        kept.beginPoll(),
+      );
       this.#finishedPoll++;
       this.#hasLostPoll ||= answer === undefined;
       // Unlike the library, it also starts those whose leases have run out during a pause.
-      for (const attempt of answer?.attempts ?? []) {
+      for (const attempt of kept.complete(answer?.attempts ?? [])) {
         this.#held.add(attempt.token);
         this.#attempts.start(attempt);
       }

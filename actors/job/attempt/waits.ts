@@ -286,6 +286,13 @@ export interface StoredWaits {
   readonly signals: number;
 }
 
+/** The first so many steps and outcomes of the history that a worker has kept as `id`. */
+export interface KeptPart {
+  readonly id: string;
+  readonly steps: number;
+  readonly ended: number;
+}
+
 /** One try of one use of a step. */
 export type StepTry = readonly [name: string, turn: number, tries: number];
 

@@ -5234,6 +5234,14 @@ export interface components {
                     readonly lost?: readonly string[];
                     readonly signals: number;
                 };
+                /** @description The worker may keep the history, and name it so in Kept-Histories. */
+                readonly keepAs?: string;
+                /** @description So many items of that kept history come before `steps` and `waits.ended`. */
+                readonly kept?: {
+                    readonly id: string;
+                    readonly steps: number;
+                    readonly ended: number;
+                };
                 /** @description JSON text. */
                 readonly parents?: string;
                 readonly run?: number;
@@ -5959,6 +5967,14 @@ export interface components {
                     readonly isLoose?: true;
                     readonly lost?: readonly string[];
                     readonly signals: number;
+                };
+                /** @description The worker may keep the history, and name it so in Kept-Histories. */
+                readonly keepAs?: string;
+                /** @description So many items of that kept history come before `steps` and `waits.ended`. */
+                readonly kept?: {
+                    readonly id: string;
+                    readonly steps: number;
+                    readonly ended: number;
                 };
                 /** @description JSON text. */
                 readonly parents?: string;
@@ -10120,6 +10136,8 @@ export interface operations {
                 readonly Prefer?: string;
                 /** @description INSTANCE MS: the worker's previous request has spent so long on its way to that node and back */
                 readonly "Slow-Request"?: string;
+                /** @description The `keepAs` of the histories that the worker has kept, separated by spaces */
+                readonly "Kept-Histories"?: string;
             };
             readonly path?: never;
             readonly cookie?: never;

@@ -80,7 +80,9 @@ export interface Exchange {
   abort(): void;
 }
 
-interface Listeners {
+interface SendOptions {
+  /** The header `Kept-Histories`. */
+  readonly kept?: string | undefined;
   /** Gets the verdicts that a node sends ahead. Only for requests whose poll may wait. */
   readonly onVerdicts?: ((verdicts: readonly Verdict[]) => void) | undefined;
   /** Called for each piece of a large answer. */
@@ -94,7 +96,7 @@ interface Target {
   readonly options: http.RequestOptions & { readonly agent: http.Agent };
 }
 
-interface OpenRequest extends Listeners {
+interface OpenRequest extends SendOptions {
   turn: number;
   /** Its failure moves nothing. */
   readonly isProbe: boolean;
@@ -171,8 +173,8 @@ export class Connection {
   }
 
   /** `fields`: the request's other fields as JSON text, each after a comma. */
-  send(fields: string, timeoutMs: number, listeners?: Listeners): Exchange {
-    return this.#begin({ fields, timeoutMs }, listeners);
+  send(fields: string, timeoutMs: number, options?: SendOptions): Exchange {
+    return this.#begin({ fields, timeoutMs }, options);
   }
 
   /** Tells whether the address of that turn answers a request with `worker` alone. */
@@ -212,7 +214,7 @@ export class Connection {
   /** `probed`: the turn of a probe. */
   #begin(
     { fields, timeoutMs, probed }: { fields: string; timeoutMs: number; probed?: number },
-    { onVerdicts, onTransfer }: Listeners = {},
+    { kept, onVerdicts, onTransfer }: SendOptions = {},
   ): Exchange {
     let open: OpenRequest;
     const answer = new Promise<Answer>((resolve, reject) => {
@@ -222,6 +224,7 @@ export class Connection {
         isLarge: fields.length > SMALL_BYTES_MAX,
         timeoutMs,
         fields,
+        kept,
         onVerdicts,
         onTransfer,
         resolve,
@@ -268,6 +271,7 @@ export class Connection {
     this.#startTimer(open, sentAtMs);
     const outgoing: http.ClientRequest = open.outgoing = untraced(() => request(options));
     const slowRequest = this.#slowRequests.takeHeader();
+    if (open.kept) outgoing.setHeader("kept-histories", open.kept);
     if (slowRequest) outgoing.setHeader("slow-request", slowRequest);
     outgoing.on("error", fail).on("response", (response) => {
       const { socket } = response;

@@ -5,6 +5,7 @@
 import type { DefaultOptions } from "../../../handler/description.ts";
 import type { ErrorReport } from "../../../actors/job/attempt/error.ts";
 import type {
+  KeptPart,
   StoredWaits,
   WaitAnswer,
   WaitReport,
@@ -86,6 +87,8 @@ export interface Attempt {
   readonly metadata?: Readonly<Record<string, string>>;
   readonly createdAtMs?: number;
   readonly waits?: StoredWaits;
+  readonly keepAs?: string;
+  readonly kept?: KeptPart;
   readonly parents?: string;
   readonly traceparent?: string;
 }

@@ -29,6 +29,7 @@ import { Connection, endpointOf, type Exchange, RateLimitedError } from "./conne
 import type { Events } from "./events.ts";
 import { Heartbeats } from "./heartbeats.ts";
 import { hasTransfer, Holdings } from "./holdings.ts";
+import { KeptHistories } from "./kept_histories.ts";
 import { type LaneName, Outbox } from "./outbox.ts";
 import { type Answer, type Attempt, POLL_ATTEMPTS_MAX, type Verdict } from "./protocol.ts";
 import { declarationOf, idleMarkOf, type Settings } from "./settings.ts";
@@ -69,6 +70,7 @@ export class Session {
   readonly #outbox = new Outbox(() => this.#schedule());
   readonly #attempts: Attempts;
   readonly #events: Events;
+  readonly #kept = new KeptHistories(CLOCK);
   /** The async context of the worker's own work, which mostly begins in that of a job. */
   readonly #context = new AsyncResource("OrreryWorker");
   #unwatchRejections: (() => void) | undefined;
@@ -262,6 +264,7 @@ export class Session {
       fields,
       limits.limitMs(reports?.length ?? 0, sentAtMs),
       {
+        kept: free > 0 ? this.#kept.beginPoll() : undefined,
         onVerdicts: waitMs > 0 ? (verdicts) => this.#settleEarly(exchange, verdicts) : undefined,
         onTransfer: free > 0 ? () => this.#holdings.beginTransfer() : undefined,
       },
@@ -348,7 +351,7 @@ export class Session {
   #finishPoll(attempts: Answer["attempts"] | undefined): void {
     this.#isPolling = false;
     if (!this.#holdings.finishPoll(attempts)) return this.#heartbeats.reportLostPoll();
-    for (const attempt of attempts ?? []) {
+    for (const attempt of this.#kept.complete(attempts ?? [])) {
       if ((attempt.revision ?? 0) < REVISION) this.#refuse(attempt);
       else if (this.#freeSlots > 0) this.#attempts.start(attempt); // (worker.S2)
       else this.#attempts.giveBack(attempt);
