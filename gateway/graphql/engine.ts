@@ -92,12 +92,14 @@ export function createEngine(unexpected: (error: unknown, where: string) => void
       body: JSON.stringify(document),
       signal: request.signal,
     });
+    const client = new InternalClient(means, request);
     const answer = await yoga.fetch(asked, {
-      client: new InternalClient(means, request),
+      client,
       variables: variables ?? {},
       pacer: means.pacer,
     });
     if (answer.headers.get("content-type")?.split(";")[0]?.endsWith("json")) {
+      client.end();
       const { status, headers } = answer;
       return jsonText(await answer.text(), { status, headers: Object.fromEntries(headers) });
     }

@@ -5,7 +5,7 @@
  * hold, and writes are written down, as if each had been sent by itself. graphql.K2. At most {@link
  * CONCURRENT_REQUESTS_MAX} asks of one document are under way. graphql.K3. A document keeps at most
  * `GRAPHQL_READ_BYTES_MAX` of what it has read; once that is reached, its other fields ask nothing. graphql.K4. What it
- * keeps counts towards the memory budget; a read for which there is no room fails.
+ * keeps counts towards the memory budget. A read for which there is no room is dropped, waits, and is done again.
  * @module
  */
 import { parseExact } from "../../runtime/json/numbers.ts";
@@ -14,7 +14,7 @@ import type { Pacer } from "../../runtime/pacer.ts";
 import { scanJson } from "../../runtime/json/scan.ts";
 import { type Claim, SMALL_BYTES } from "../../runtime/memory/budget.ts";
 import { NO_MEMORY } from "../http/request_memory.ts";
-import { GATEWAY_LIMITS, GRAPHQL_READ_BYTES_MAX } from "../limits.ts";
+import { GATEWAY_LIMITS, GRAPHQL_READ_BYTES_MAX, MEMORY_WAIT_MS } from "../limits.ts";
 import { documentError } from "./query_complexity.ts";
 import type { RestRequest, RestResponse } from "./rest_fields.ts";
 import { GraphQLError } from "./deps.ts";
@@ -48,6 +48,7 @@ export class InternalClient {
   readonly #waiting: (() => void)[] = [];
   #underWay = 0;
   #readBytes = 0;
+  #hasEnded = false;
 
   constructor(private readonly means: DocumentMeans, document: Request) {
     this.#origin = new URL(document.url).origin;
@@ -69,19 +70,18 @@ export class InternalClient {
   ): Promise<RestResponse | null> {
     await this.#acquireSlot();
     try {
-      this.#checkReadBytes();
-      const response = await this.#send(ask);
-      const text = await response.text();
-      if (response.status === 404 && orNull) return null;
-      if (!response.ok) throw refused(text);
-      if (response.status === 204) {
-        throw documentError("its record could not be read, and was deleted");
+      const { claim, pacer } = this.means;
+      for (let reserved = 0;;) {
+        const read = await this.#read(ask, { orNull, reserved });
+        if (read === null) return null;
+        if (typeof read === "string") {
+          return await parseInPieces(read, { parse: parseExact, pacer }) as RestResponse;
+        }
+        if (!await claim.grow(read, MEMORY_WAIT_MS)) { // (graphql.K4)
+          throw refused(JSON.stringify(NO_MEMORY.document("/graphql")));
+        }
+        reserved += read;
       }
-      // A change that was made is always reported.
-      this.#keep(text, { mayFail: ask.method === "GET" });
-      if (ask.method === "GET") this.#checkReadBytes();
-      const { pacer } = this.means;
-      return await parseInPieces(text, { parse: parseExact, pacer }) as RestResponse;
     } finally {
       this.#underWay--;
       this.#waiting.shift()?.();
@@ -95,14 +95,35 @@ export class InternalClient {
     return response.body;
   }
 
-  #keep(text: string, { mayFail }: { readonly mayFail: boolean }): void { // (graphql.K4)
-    const { claim } = this.means;
-    const bytes = this.#readBytes + text.length + scanJson(text).values * VALUE_BYTES;
-    if (bytes > SMALL_BYTES && !claim.resize(bytes)) {
-      if (mayFail) throw refused(JSON.stringify(NO_MEMORY.document("/graphql")));
-      claim.force(bytes);
+  /** The document is answered, so fields that are still under way keep nothing. */
+  end(): void {
+    this.#hasEnded = true;
+  }
+
+  /** The answer's text, or the bytes that it lacks beyond those that are `reserved` for it. */
+  async #read(
+    ask: RestRequest,
+    { orNull, reserved }: { readonly orNull: boolean; readonly reserved: number },
+  ): Promise<string | number | null> {
+    this.#checkReadBytes();
+    const response = await this.#send(ask);
+    const text = await response.text();
+    if (this.#hasEnded || response.status === 404 && orNull) return null;
+    if (!response.ok) throw refused(text);
+    if (response.status === 204) {
+      throw documentError("its record could not be read, and was deleted");
     }
-    this.#readBytes = bytes;
+    const { claim } = this.means;
+    const bytes = text.length + scanJson(text).values * VALUE_BYTES;
+    const lacking = this.#readBytes + bytes > SMALL_BYTES ? bytes - reserved : 0;
+    if (lacking > 0 && claim.grow(lacking, 0) !== true) {
+      if (ask.method === "GET") return lacking;
+      // A change that was made is always reported.
+      claim.force(claim.bytes + lacking);
+    }
+    this.#readBytes += bytes;
+    if (ask.method === "GET") this.#checkReadBytes();
+    return text;
   }
 
   #checkReadBytes(): void { // (graphql.K3)

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { delay } from "../../runtime/async.ts";
 import { CLAIM_KINDS, MemoryBudget } from "../../runtime/memory/budget.ts";
 import { VirtualClock } from "../../runtime/testing/virtual_clock.ts";
 import { ANONYMOUS_FULL_ACCESS } from "../../services/access/permissions.ts";
@@ -88,8 +89,8 @@ Deno.test("answers count until they are read, or their readers are given up (htt
   assert.ok(Number(unread[0]!.headers.get("content-length")) > (await unread[0]!.text()).length);
 });
 
-Deno.test("a GraphQL document's reads fail when they don't fit, and its own asks never wait for it", async () => {
-  const { memory, as, status, held } = withBudget();
+Deno.test("a GraphQL document's reads wait for room, and its own asks never wait for it", async () => {
+  const { memory, as, status, held, pass } = withBudget();
   await status("red", "POST /job", { body: { ...LARGE, id: "one" } });
   const query = `{ job(id: "one") { payload } }${" ".repeat(250_000)}`;
   const ask = async () => (await read(await as("red", "POST /graphql", { body: { query } }))).text;
@@ -97,12 +98,46 @@ Deno.test("a GraphQL document's reads fail when they don't fit, and its own asks
   const other = memory.claim("red", "documents");
   const short = { query: query.trim() };
   other.force(1_000_000);
-  assert.match(
-    (await read(await as("red", "POST /graphql", { body: short }))).text,
-    /"overloaded"/,
-  );
+  const waiting = async () => {
+    const answer = as("red", "POST /graphql", { body: short }).then(read);
+    let isAnswered = false;
+    void answer.then(() => isAnswered = true);
+    while (memory.waiting === 0 && !isAnswered) await pass(1);
+    return { answer };
+  };
+  const refused = await waiting();
+  await pass(MEMORY_WAIT_MS);
+  assert.match((await refused.answer).text, /"overloaded"/);
+  const answered = await waiting();
   other.release();
+  assert.ok((await answered.answer).text.includes(LARGE.payload));
   assert.equal(held(), 0);
+});
+
+Deno.test("GraphQL lists are answered, however many come at once (graphql.K4)", async () => {
+  const list = "jobs(limit: 100) { nodes { id name state queue createdAt } }";
+  // The lists of a document that wait for a turn need room while it keeps the others.
+  const lists = ["a", "b", "c", "d", "e", "f"].map((name) => `${name}: ${list}`).join(" ");
+  const cases = [[64, 10, list], [64, 100, list], [4, 20, lists]] as const;
+  for (const [mebibytes, length, fields] of cases) {
+    const clock = new VirtualClock();
+    const memory = new MemoryBudget(clock, mebibytes * 2 ** 20);
+    const { ask, jobs } = setup({ clock, memory });
+    const listAtOnce = jobs.list.bind(jobs);
+    let calls = 0;
+    jobs.list = (query) => delay(1 + calls++ % 7, { clock }).then(() => listAtOnce(query));
+    const body = Array(100).fill({ name: "mail", payload: "x".repeat(500) });
+    assert.equal((await ask("POST /jobs", { body })).status, 202);
+    const query = { query: `{ ${fields} }` };
+    let texts: string[] | undefined;
+    void Promise.all(
+      Array.from({ length }, async () => (await ask("POST /graphql", { body: query })).text),
+    ).then((all) => texts = all);
+    while (texts === undefined) await flushPromises(), clock.advance(1);
+    const unanswered = texts.filter((text) => !text.includes("nodes") || text.includes("errors"));
+    assert.deepEqual(unanswered.slice(0, 1), [], `${unanswered.length} of ${length}`);
+    assert.equal(memory.heldFor("documents"), 0);
+  }
 });
 
 Deno.test("a key's streams of jobs leave some for others, and hold nothing while they are silent", async () => {

@@ -11,6 +11,9 @@
  *   runtime.MB3. A claim that is larger than the budget is granted, but is then its owner's only one of that kind.
  *   runtime.MB4. Histories, which last as long as their attempts, leave room for a request of any size.
  *   runtime.MB5. The cache only borrows a part of what no claim holds, and gives it back at once: no claim waits for it.
+ *   runtime.MB6. A claim that grows keeps what it has while it waits. So that such claims don't wait for each other, one
+ *     of an owner at a time is judged as if the owner held nothing else, until it shrinks. The others are judged by their
+ *     own kind: they take over what claims of another kind have reserved.
  * @module
  */
 import type { Clock } from "../clock.ts";
@@ -52,6 +55,8 @@ export interface Claim {
   force(bytes: number): void;
   /** Gives up what it has, and waits up to `waitMs` for room for `bytes`; false: none came. */
   wait(bytes: number, waitMs: number): boolean | Promise<boolean>;
+  /** Adds `bytes`, for which it waits up to `waitMs` (runtime.MB6); false: no room came, or it was released. */
+  grow(bytes: number, waitMs: number): boolean | Promise<boolean>;
   /** Empties it, because what it stood for is garbage now. Room that was not used is resized away. Idempotent. */
   release(): void;
 }
@@ -73,7 +78,8 @@ interface Holding {
 
 interface Waiter {
   readonly holding: Holding;
-  readonly bytes: number;
+  /** False: there is still no room. */
+  readonly take: () => boolean;
   readonly end: (isGranted: boolean) => void;
 }
 
@@ -104,6 +110,8 @@ export class MemoryBudget {
   /** The longest waiting first. */
   readonly #waiters = new Set<Waiter>();
   readonly #waitersOf = new Sums();
+  /** By kind and owner (runtime.MB6). */
+  readonly #goingAhead = new Map<string, Holding>();
   readonly #listeners: (() => void)[] = [];
   readonly #released: (bytes: number) => void;
 
@@ -161,8 +169,18 @@ export class MemoryBudget {
       },
       resize: (bytes) => this.#resize(holding, bytes),
       force: (bytes) => this.#set(holding, bytes),
-      wait: (bytes, waitMs) => this.#wait(holding, { bytes, waitMs }),
+      wait: (bytes, waitMs) => {
+        const take = () => this.#resize(holding, bytes);
+        if (take()) return true;
+        this.#set(holding, 0);
+        return this.#wait({ holding, take }, waitMs);
+      },
+      grow: (bytes, waitMs) => {
+        const take = () => this.#grow(holding, bytes);
+        return take() || this.#wait({ holding, take }, waitMs);
+      },
       release: () => {
+        for (const waiter of this.#waiters) if (waiter.holding === holding) waiter.end(false);
         this.#released(holding.bytes);
         this.#set(holding, 0);
       },
@@ -184,13 +202,31 @@ export class MemoryBudget {
     return true;
   }
 
-  #set(holding: Holding, bytes: number): void {
+  /** (runtime.MB6) */
+  #grow(holding: Holding, growth: number): boolean {
+    const name = `${holding.kind} ${holding.owner}`;
+    const bytes = holding.bytes + growth;
+    const needed = Math.min(bytes, this.bytes * NEEDED_PART_MAX);
+    const roomBeside = (others: number) => Math.floor((this.#free + holding.counted - others) / 2);
+    let room = roomBeside(this.#ofOwnerAndKind.of(name) - holding.bytes);
+    if (needed > room) {
+      // An empty claim holds up nobody.
+      const mayGoAhead = holding.bytes > 0 && (this.#goingAhead.get(name) ?? holding) === holding;
+      room = roomBeside(0);
+      if (!mayGoAhead || needed > room) return false;
+      this.#goingAhead.set(name, holding);
+    }
+    this.#set(holding, bytes, room);
+    return true;
+  }
+
+  #set(holding: Holding, bytes: number, room?: number): void {
     const { owner, kind } = holding;
     const growth = bytes - holding.bytes;
     if (growth === 0) return;
     const counted = Math.min(
       bytes,
-      Math.max(holding.counted, growth > 0 ? this.#roomFor(holding) : 0),
+      Math.max(holding.counted, growth > 0 ? room ?? this.#roomFor(holding) : 0),
     );
     this.#free -= counted - holding.counted;
     this.#held += growth;
@@ -201,18 +237,14 @@ export class MemoryBudget {
     holding.counted = counted;
     if (this.cachedBytes > this.spareBytes) this.#borrower?.shrink();
     if (growth > 0) return;
-    for (const waiter of this.#waiters) {
-      if (this.#resize(waiter.holding, waiter.bytes)) waiter.end(true);
+    if (this.#goingAhead.get(`${kind} ${owner}`) === holding) {
+      this.#goingAhead.delete(`${kind} ${owner}`);
     }
+    for (const waiter of this.#waiters) if (waiter.take()) waiter.end(true);
     for (const listener of this.#listeners) listener();
   }
 
-  #wait(
-    holding: Holding,
-    { bytes, waitMs }: { bytes: number; waitMs: number },
-  ): boolean | Promise<boolean> {
-    if (this.#resize(holding, bytes)) return true;
-    this.#set(holding, 0);
+  #wait({ holding, take }: Omit<Waiter, "end">, waitMs: number): false | Promise<boolean> {
     const { owner } = holding;
     const isFull = this.#waiters.size >= WAITING_MAX.all ||
       this.#waitersOf.of(owner) >= WAITING_MAX.owner;
@@ -224,7 +256,7 @@ export class MemoryBudget {
         this.#waitersOf.add(owner, -1);
         resolve(isGranted);
       };
-      const waiter = { holding, bytes, end };
+      const waiter = { holding, take, end };
       const timer = this.#clock.after(waitMs, () => end(false));
       this.#waiters.add(waiter);
       this.#waitersOf.add(owner, 1);

@@ -62,3 +62,17 @@ Deno.test("histories of any number of owners leave room for the largest request 
   assert.ok(budget.heldFor("histories") > 3_200);
   assert.ok(budget.claim("operator", "answers").resize(6_400));
 });
+
+Deno.test("claims that grow don't wait for each other: one goes ahead at a time (runtime.MB6)", async () => {
+  const { budget, fill } = setup();
+  const [first, second, third] = fill("a", 40, "documents") as [Claim, Claim, Claim];
+  const empty = budget.claim("a", "documents");
+  assert.equal(empty.grow(60, 0), false);
+  assert.deepEqual([first.grow(60, 1_000), first.grow(10, 1_000)], [true, true]);
+  const waiting = [second, third].map((claim) => claim.grow(60, 1_000));
+  assert.deepEqual([budget.waiting, second.bytes], [2, 40]);
+  third.release();
+  first.release();
+  assert.deepEqual(await Promise.all(waiting), [true, false]);
+  assert.deepEqual([second.bytes, third.bytes, budget.waiting], [100, 0, 0]);
+});
