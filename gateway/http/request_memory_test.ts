@@ -117,8 +117,8 @@ Deno.test("a GraphQL document's reads wait for room, and its own asks never wait
 Deno.test("GraphQL lists are answered, however many come at once (graphql.K4)", async () => {
   const list = "jobs(limit: 100) { nodes { id name state queue createdAt } }";
   // The lists of a document that wait for a turn need room while it keeps the others.
-  const lists = ["a", "b", "c", "d", "e", "f"].map((name) => `${name}: ${list}`).join(" ");
-  const cases = [[64, 10, list], [64, 100, list], [4, 20, lists]] as const;
+  const lists = (names: string) => [...names].map((name) => `${name}: ${list}`).join(" ");
+  const cases = [[64, 10, lists("ab")], [64, 100, lists("ab")], [4, 20, lists("abcdef")]] as const;
   for (const [mebibytes, length, fields] of cases) {
     const clock = new VirtualClock();
     const memory = new MemoryBudget(clock, mebibytes * 2 ** 20);
