@@ -5,9 +5,9 @@ import { Pacer } from "../pacer.ts";
 import { SlowClock } from "../testing/slow_clock.ts";
 import { parseExact, withShortestNumbers } from "./numbers.ts";
 import { pacedCanonicalJson, pacedJson, parseInPieces } from "./paced_driver.ts";
-import { JsonPart } from "./part.ts";
+import { itemTexts, JsonPart } from "./part.ts";
 import { PIECE_CHARS, piecesOf } from "./pieces.ts";
-import { assertJson } from "./syntax.ts";
+import { assertJson, checkingJson } from "./syntax.ts";
 import { canonicalJson } from "./text.ts";
 
 const LONG = " ".repeat(PIECE_CHARS + 1);
@@ -36,6 +36,32 @@ Deno.test("assertJson() refuses what JSON.parse refuses", () => {
     ),
     { numRuns: 5_000, seed: 1 },
   );
+});
+
+Deno.test("tables of rows are checked and cut as JSON.parse reads them, with any slip at any place", () => {
+  const rows =
+    '{"a":-1.5e3,"b]": "x,}", "c":true},[0,"[",null], 7,"\\"{",{"d":[1,2],"e":{"f":0},"g":1},{}';
+  for (
+    const whole of [
+      `[[${rows}],2]`,
+      `[${rows}]`,
+      `[{"payload":{"h":"i", "j":[1],"k":[${rows}]}},2]`,
+    ]
+  ) {
+    for (let at = 0; at < whole.length; at++) {
+      for (
+        const [removed, added] of TOKENS.flatMap((one) => [[0, one], [1, one], [1, ""]] as const)
+      ) {
+        const text = whole.slice(0, at) + added + whole.slice(at + removed);
+        const isValid = passes(() => JSON.parse(text));
+        assert.equal(passes(() => Array.from(checkingJson(text))), isValid, text);
+        if (!isValid) continue;
+        assert.deepEqual(itemTexts(text).map((item) => JSON.parse(item)), JSON.parse(text));
+        const long = text.replace("[", `[${LONG}`);
+        assert.deepEqual(JSON.parse([...piecesOf(long)][0]!.long!), JSON.parse(text)[0]);
+      }
+    }
+  }
 });
 
 Deno.test("an array is valid if all its pieces are", () => {

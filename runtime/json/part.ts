@@ -9,7 +9,7 @@
  */
 import { parseAsWritten } from "./numbers.ts";
 import { unitAt } from "../units.ts";
-import { stringEnd } from "./scan.ts";
+import { stringEnd, towardsBracket } from "./scan.ts";
 import { assertJson, behindBlanks } from "./syntax.ts";
 
 const BLANKS = /[ \t\n\r]+/g;
@@ -137,7 +137,7 @@ function valueEnd(text: string, start: number): number {
     else if (depth === 0) {
       BEHIND_VALUE.lastIndex = at;
       return BEHIND_VALUE.exec(text)!.index;
-    }
+    } else if (unit === 0x2c) at = towardsBracket(text, at) - 1;
     if (depth === 0) return at + 1;
   }
   return text.length;

@@ -3,7 +3,7 @@
  * @module
  */
 import { unitAt } from "../units.ts";
-import { stringEnd } from "./scan.ts";
+import { stringEnd, towardsBracket } from "./scan.ts";
 import { behindBlanks } from "./syntax.ts";
 
 /** A piece has about so many characters, and at most twice as many, unless it is one long member. */
@@ -29,7 +29,8 @@ export function* piecesOf(text: string): Generator<Piece> {
     const unit = unitAt(text, at);
     if (unit === 0x22) at = stringEnd(text, at);
     else if (unit === 0x5b || unit === 0x7b) depth++;
-    else if (unit === 0x5d || unit === 0x7d ? depth-- === 0 : unit === 0x2c && depth === 0) {
+    else if (unit === 0x2c && depth > 0) at = towardsBracket(text, at) - 1;
+    else if (unit === 0x5d || unit === 0x7d ? depth-- === 0 : unit === 0x2c) {
       const isLast = depth < 0;
       const isWrongEnd = isLast && (text[at] !== close || behindBlanks(text, at + 1) < text.length);
       if (isWrongEnd || behindBlanks(text, memberStart) === at) {

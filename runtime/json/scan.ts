@@ -86,6 +86,16 @@ export function stringEnd(text: string, start: number): number {
   return text.length;
 }
 
+/** Text without brackets, and short strings without escapes. `indexOf` is faster for long ones. */
+const BETWEEN_BRACKETS = /(?:[^"[\]{}]+|"[^"\\]{0,64}"){0,256}/y;
+
+/** Passes over the comma at `start` and what follows it. It stops outside a string, at the next bracket or before. */
+export function towardsBracket(text: string, start: number): number {
+  BETWEEN_BRACKETS.lastIndex = start;
+  BETWEEN_BRACKETS.test(text);
+  return BETWEEN_BRACKETS.lastIndex;
+}
+
 function isColonNext(text: string, start: number): boolean {
   let at = start;
   while (unitAt(text, at) <= SPACE) at++;

@@ -15,6 +15,20 @@ const SCALAR = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?|true|false|null/y;
 const UNESCAPED = /[ !#-[\]-\uffff]*/y;
 const ESCAPE = /\\(?:["\\/bfnrt]|u[\da-fA-F]{4})/y;
 
+/**
+ * Runs of common members, each with its comma, which one search checks many times as fast as the walk. What they don't
+ * match is left to the walk. Their counts are bounded, so that it can pause.
+ */
+const PLAIN_STRING = `"${UNESCAPED.source}"`;
+const PLAIN = `(?:${PLAIN_STRING}|${SCALAR.source})`;
+const KEY = `${PLAIN_STRING}: ?`;
+const listOf = (member: string) => `(?:${member}, ?){0,63}${member}`;
+const FLAT = `(?:${PLAIN}|\\{${listOf(KEY + PLAIN)}\\}|\\[${listOf(PLAIN)}\\])`;
+const FLAT_ITEMS = new RegExp(`(?:${FLAT}, ?){0,16}`, "y");
+const FLAT_MEMBERS = new RegExp(`(?:${KEY}${FLAT}, ?){0,16}`, "y");
+/** So many are walked after a search that found no run, which keeps deeply nested text as cheap as it is to walk. */
+const CHARS_AFTER_MISS = 64;
+
 /** Throws a `SyntaxError` for exactly the texts that `JSON.parse` throws for. Cost: O(length). */
 export function assertJson(text: string): void {
   if (text.length < WALKED_CHARS_MIN) JSON.parse(text);
@@ -24,12 +38,18 @@ export function assertJson(text: string): void {
 /** As {@link assertJson}, but it yields now and then, so that its caller can pause. */
 export function* checkingJson(text: string): Generator<void> {
   const open: number[] = [];
-  for (let at = 0, yieldAt = WALKED_CHARS_MIN;;) {
+  for (let at = 0, yieldAt = WALKED_CHARS_MIN, searchAt = 0;;) {
     if (at > yieldAt) {
       yieldAt = at + WALKED_CHARS_MIN;
       yield;
     }
-    if (open.at(-1) === OPEN_OBJECT) {
+    const isInObject = open.at(-1) === OPEN_OBJECT;
+    if (open.length > 0 && at >= searchAt) {
+      const behindRun = behindMatch(text, at, isInObject ? FLAT_MEMBERS : FLAT_ITEMS);
+      if (behindRun === at) searchAt = at + CHARS_AFTER_MISS;
+      at = behindRun;
+    }
+    if (isInObject) {
       at = behind(text, behindBlanks(text, behindString(text, behindBlanks(text, at))), COLON);
     }
     at = behindBlanks(text, at);
