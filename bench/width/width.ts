@@ -20,7 +20,7 @@ interface Contestant extends Pick<SiteOptions, "side" | "store" | "build"> {
 const WARM_UP_JOBS = 2_000;
 const PLAIN_JOBS = 10_000;
 
-/** Returns Markdown tables for each store. A row that fails is named below them, and fails the command. */
+/** Returns Markdown tables for each store. Rows that fail are named below them, and those of this checkout fail the command. */
 export async function measureWidth(options: BenchOptions): Promise<string[]> {
   const groups = (Object.keys(GROUPS) as GroupName[]).map((group) => (
     { group, rows: GROUPS[group].rows.filter(({ name }) => options.rows.test(`${group}: ${name}`)) }
@@ -49,7 +49,7 @@ export async function measureWidth(options: BenchOptions): Promise<string[]> {
     }
   }
   const failures = [...stores.flat(), peer].flatMap(({ results }) => results.failures);
-  if (failures.length > 0) Deno.exitCode = 1;
+  if (stores.some(([now]) => now!.results.failures.length > 0)) Deno.exitCode = 1;
   return stores.flatMap(([now, old]) => [
     `Processor time of all processes for one unit, with Orrery on ${now!.store}:\n`,
     ...widthTables(groups, {

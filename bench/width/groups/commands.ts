@@ -18,8 +18,6 @@ import {
 } from "../program/app.ts";
 import { type Group, type Row, tenfold } from "../program/row.ts";
 
-const PAGE = 500;
-
 const orrery = (app: App, ...args: string[]) =>
   output(app, ["node", `${app.project}/node_modules/orrery/bin/orrery.cjs`, ...args]);
 
@@ -56,29 +54,13 @@ export const commands: Group = {
     imports("csv", ["name,delay,text,at"], (at) => `absent,1d,${PAYLOAD.text},${at}`),
     {
       name: "list --json, for each of N jobs",
-      sizes: tenfold(PAGE),
+      sizes: tenfold(500),
       async orrery(app, n) {
         const queue = newName();
         await submitAll(app, n, () => ({ ...LATER, queue }));
         return async () => {
-          let [listed, cursor] = [0, [] as string[]];
-          do {
-            const page = JSON.parse(
-              await orrery(
-                app,
-                "list",
-                "--json",
-                "--queue",
-                queue,
-                "--limit",
-                `${PAGE}`,
-                ...cursor,
-              ),
-            );
-            listed += page.jobs.length;
-            cursor = page.cursor ? ["--cursor", page.cursor] : [];
-          } while (cursor.length > 0);
-          assert.equal(listed, n);
+          const text = await orrery(app, "list", "--json", "--queue", queue, "--limit", `${n}`);
+          assert.equal(JSON.parse(text).jobs.length, n);
           return n;
         };
       },
