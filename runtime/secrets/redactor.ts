@@ -17,16 +17,32 @@ const MARK = "[secret]";
 const LINE_CHARS_MIN = 8;
 
 export class Redactor {
-  /** The longest first, so that no part of a form is taken for the whole. */
-  #forms: readonly string[] = [];
-  #pattern: RegExp | undefined;
+  readonly #secrets = new Set<string>();
+  /** Made when a text is first cleaned, which most deliveries never need. */
+  #made: { readonly forms: readonly string[]; readonly pattern: RegExp | undefined } | undefined;
 
   /** Removes `secret` from now on. */
   add(secret: string): void {
-    if (secret === "") return;
-    const forms = new Set([...this.#forms, ...formsOf(secret)]);
-    this.#forms = [...forms].sort((one, other) => other.length - one.length);
-    this.#pattern = new RegExp(this.#forms.map(RegExp.escape).join("|"), "g");
+    if (secret === "" || this.#secrets.has(secret)) return;
+    this.#secrets.add(secret);
+    this.#made = undefined;
+  }
+
+  get #forms(): readonly string[] {
+    return this.#make().forms;
+  }
+
+  get #pattern(): RegExp | undefined {
+    return this.#make().pattern;
+  }
+
+  #make() {
+    if (this.#made !== undefined) return this.#made;
+    // The longest first, so that no part of a form is taken for the whole.
+    const forms = [...new Set([...this.#secrets].flatMap(formsOf))]
+      .sort((one, other) => other.length - one.length);
+    const source = forms.map(RegExp.escape).join("|");
+    return this.#made = { forms, pattern: forms.length > 0 ? new RegExp(source, "g") : undefined };
   }
 
   /** Characters of the longest form; 0: there is none. */

@@ -71,3 +71,19 @@ Deno.test("a text that was cut contains no part of a secret, wherever the cut wa
   assert.equal(lengthOf("0123"), lengthOf("zzzz"));
   assert.equal(redactorOf().cleanCut(end), end);
 });
+
+Deno.test("the pattern is built only to clean a text, and has the secrets that were added since", () => {
+  const { escape } = RegExp;
+  let escapes = 0;
+  RegExp.escape = (text) => (escapes++, escape(text));
+  try {
+    const redactor = redactorOf("first-secret", "second-secret");
+    assert.equal(escapes, 0);
+    assert.equal(redactor.clean("first-secret, third"), "[secret], third");
+    assert.ok(escapes > 0);
+    redactor.add("third");
+    assert.equal(redactor.clean("second-secret, third"), "[secret], [secret]");
+  } finally {
+    RegExp.escape = escape;
+  }
+});
