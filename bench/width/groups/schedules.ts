@@ -79,7 +79,10 @@ export const schedules: Group = {
     sizes: tenfold(200),
     async orrery(app, n) {
       const timed = await completing(app, n, () => Promise.resolve());
-      const startAt = new Date(Date.now() + 500 + 2 * n);
+      // A tenth of them tells how long this machine needs to create all.
+      const trialMs = Date.now();
+      await create(app, n / 10);
+      const startAt = new Date(Date.now() + 1_000 + 20 * (Date.now() - trialMs));
       stored += n;
       await calls(
         n,
