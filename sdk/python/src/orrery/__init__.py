@@ -12,6 +12,9 @@ Each layer imports only those below it, and each package's `__init__.py` says wh
     _values            Python values as JSON
     _errors, _job      exceptions, and a job as the API shows it
 
+Only the worker and its helpers are imported lazily. The rest must not be: a first use under
+freezegun would leave its `datetime` in `_values` for good.
+
 PYTEST_DONT_REWRITE: so pytest, which finds fixtures here, doesn't warn if this was imported first.
 """
 
@@ -62,15 +65,15 @@ from ._protocol.task_settings import Submission, configure_tasks
 from ._stored_paths import keep_stored_paths as _keep_stored_paths
 from ._tasks.canvas import Chain, chain
 from ._tasks.celery_results import AsyncResult, GroupResult, revoke
-from ._tasks.discovery import discover
 from ._tasks.group import Chord, Group, GroupError, chord, group
 from ._tasks.signature import Signature
 from ._tasks.task import AsyncTask, Submitter, Task, task
 from ._tasks.task_base import TaskBase
-from ._trial.report import ReplayedJob, ReplayReport
 from ._values.durations import Duration
 from ._version import __version__
-from ._worker.worker import Worker
+lazy from ._tasks.discovery import discover
+lazy from ._trial.report import ReplayedJob, ReplayReport
+lazy from ._worker.worker import Worker
 
 _keep_stored_paths()
 

@@ -3,7 +3,7 @@
 import inspect
 from collections.abc import Callable
 from typing import Any
-from unittest.mock import NonCallableMock
+lazy from unittest.mock import NonCallableMock
 
 from .._handler.definition import Handler
 from .._tasks.task import Task
