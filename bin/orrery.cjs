@@ -3,8 +3,6 @@
  * The program `orrery`, as npm installs it: starts the node or the command line on the Deno that npm has brought along.
  */
 "use strict";
-const { spawn } = require("node:child_process");
-const { constants } = require("node:os");
 const { join } = require("node:path");
 const { existsSync } = require("node:fs");
 
@@ -94,6 +92,8 @@ if (process.execve && process.platform !== "win32") {
   process.execve(deno, [deno, ...args], process.env);
 }
 
+const { spawn } = require("node:child_process");
+const { constants } = require("node:os");
 // A node looks after who started it when it knows that somebody did.
 const env = { INIT_CWD: process.cwd(), ...process.env };
 const child = spawn(deno, args, { stdio: "inherit", env });

@@ -2,13 +2,14 @@
  * Dist: writes the program as the npm package and the wheel have it.
  *
  * Intuition: below `node_modules` Deno only runs JavaScript. The folders stay the same, so that modules find workers,
- * hosts, scripts of the store and the dashboard where they expect them.
+ * hosts, scripts of the store and the dashboard where they expect them. The command line becomes a bundle.
  *
  * It may only use the packages in `package.json`.
  * @module
  */
 import { swaggerUiFile } from "../gateway/docs/deps.ts";
 import { bundleBrokerClients } from "./bundle/broker_clients.ts";
+import { bundleInPlace } from "./bundle/in_place.ts";
 import { withJsNames } from "./sdk/entries.ts";
 
 const FOLDERS = [
@@ -38,6 +39,8 @@ const SWAGGER_FILES = [
   "LICENSE",
   "NOTICE",
 ];
+/** The packages that every command loads. */
+const COMMAND_PACKAGES = ["@exodus/bytes", "eventsource-parser", "ipaddr.js"];
 /** Tests, and modules that only tests use. */
 const FOR_TESTS = /_test\.ts$|\/testing\/|\/contract\.ts$/;
 /** The worker is shipped as one bundle, which holds the code of its heartbeat thread. Trial replays share two files. */
@@ -83,4 +86,5 @@ export async function writeDist(dist: string): Promise<void> {
   const { name, version, imports } = JSON.parse(Deno.readTextFileSync("deno.json"));
   const config = { name, version, imports: { ...imports, orrery: "./mod.js" } };
   Deno.writeTextFileSync(`${dist}/deno.json`, JSON.stringify(config, null, 2));
+  await bundleInPlace(`${dist}/gateway/cli.js`, { packages: COMMAND_PACKAGES });
 }

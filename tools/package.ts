@@ -3,10 +3,11 @@
  * `npm pack`, and when Orrery is installed from git.
  * @module
  */
+import { bundleInPlace } from "./bundle/in_place.ts";
 import { writeDist } from "./dist.ts";
 import { llmsTxt } from "./llms_txt.ts";
 import { readPages } from "./manual_links.ts";
-import { ENTRIES, writeEntries } from "./sdk/entries.ts";
+import { ENTRIES, TEST_NODE_PACKAGES, writeEntries } from "./sdk/entries.ts";
 
 const DIST = "dist";
 
@@ -16,5 +17,11 @@ await writeDist(DIST);
 await writeEntries(DIST, {
   esm: [ENTRIES.worker],
   commonJs: [ENTRIES.main, "gateway/client.ts", ENTRIES.worker, ENTRIES.bullmq, ENTRIES.testing],
+});
+await bundleInPlace(`${DIST}/testing.js`, {
+  packages: TEST_NODE_PACKAGES,
+  beside: ["mod.js", "gateway/client.js", "sdk/typescript/bullmq.js"].map((path) =>
+    `${DIST}/${path}`
+  ),
 });
 Deno.writeTextFileSync("llms.txt", llmsTxt(readPages(".")));

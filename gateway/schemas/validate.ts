@@ -77,7 +77,7 @@ function checkLarge<Value>(
   }
   if (result.issues.length === 0) return { ok: true, value: result.value as Value };
   const first = result.issues.slice(0, FIELD_ERRORS_MAX);
-  return told(first.map((issue) => z.core.util.finalizeIssue(issue, options, z.config())));
+  return told(first.map((issue) => z.util.finalizeIssue(issue, options, z.config())));
 }
 
 function told(issues: readonly z.core.$ZodIssue[]): Checked<never> {

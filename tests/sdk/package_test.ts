@@ -20,6 +20,7 @@ import { checkNestjs } from "./bullmq/nestjs.ts";
 import { checkOldTypescript } from "./bullmq/old_typescript.ts";
 import { BUILD, NewMachine, readyUrl } from "./new_machine.ts";
 import { checkNextjs, NEXT_PACKAGES } from "./nextjs.ts";
+import { checkBundledCommand, checkBundledTestNode } from "./packaged_bundles.ts";
 import { checkTestNode } from "./packaged_test_node.ts";
 import { checkSentry, SENTRY_PACKAGE } from "./sentry.ts";
 import { assertSmokePassed, javaScriptSmoke, onEachRuntime } from "./smoke.ts";
@@ -265,6 +266,7 @@ Deno.test({
       await test.step("a test node runs a worker's handler from CommonJS", async () => {
         assert.equal(await run(dir, "node", "common.cjs"), "true\n");
       });
+      await checkBundledTestNode(test, dir, (...command) => run(dir, ...command));
       await using node = new Deno.Command(orrery, {
         args: ["node", "--http", "127.0.0.1:0"],
         cwd: dir,
@@ -272,6 +274,7 @@ Deno.test({
         stdout: "piped",
       }).spawn();
       const url = await readyUrl(node.stdout);
+      await checkBundledCommand(test, { dir, url }, (...command) => run(dir, ...command));
       const library = (dir: string, name: string) => ({
         dir,
         name,
@@ -304,6 +307,8 @@ Deno.test({
         await checkModuleKinds(library(app, "orrery-sdk"));
         checkDefinitionUses(library(app, "orrery-sdk"));
         await checkBundles(library(app, "orrery-sdk"));
+        const licenses = `${app}/node_modules/orrery-sdk/dist/test_node.LICENSES.txt`;
+        assert.doesNotMatch(await Deno.readTextFile(licenses), /^(graphql|nodemailer) /m);
         for (const [name, cwd] of [["orrery", dir], ["orrery-sdk", app]] as const) {
           assert.equal(await run(cwd, "node", "-e", bullMqUse(name), url), "ran ran\n");
         }

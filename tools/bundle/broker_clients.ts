@@ -6,7 +6,7 @@
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { esbuild } from "./deps.ts";
-import { licensesOf } from "./licenses.ts";
+import { licensesIn } from "./licenses.ts";
 
 const ADAPTERS = ["kafka", "amqp", "sqs"] as const;
 /** For packages in CommonJS. */
@@ -50,7 +50,7 @@ export async function bundleBrokerClients(folder: string): Promise<void> {
         metafile: true,
         logLevel: "warning",
       });
-      writeFileSync(`${folder}/${path}/LICENSES.txt`, licensesOf(Object.keys(metafile.inputs)));
+      writeFileSync(`${folder}/${path}/LICENSES.txt`, licensesIn(metafile));
     }
   } finally {
     await esbuild.stop();

@@ -3,11 +3,15 @@
  * @module
  */
 import { readdirSync, readFileSync } from "node:fs";
+import type { esbuild } from "./deps.ts";
 
-/** The names, versions and license texts of the packages that `files` belong to. */
-export function licensesOf(files: readonly string[]): string {
+/** The names, versions and license texts of the packages that have code in the outputs of these builds. */
+export function licensesIn(...builds: readonly esbuild.Metafile[]): string {
+  const files = builds.flatMap(({ outputs }) => Object.values(outputs))
+    .flatMap(({ inputs }) => Object.keys(inputs).filter((file) => inputs[file]!.bytesInOutput > 0));
   const roots = files.flatMap((file) => /^.*node_modules\/(@[^/]+\/)?[^/]+/.exec(file)?.[0] ?? []);
-  return [...new Set(roots)].sort().map((root) => {
+  // The wheel's program is itself below `node_modules`.
+  return [...new Set(roots)].filter((root) => !root.endsWith("/orrery")).sort().map((root) => {
     const { name, version, license } = JSON.parse(readFileSync(`${root}/package.json`, "utf8"));
     const texts = readdirSync(root).filter((file) => /^(licen[cs]e|notice)/i.test(file))
       .map((file) => readFileSync(`${root}/${file}`, "utf8"));

@@ -5,10 +5,10 @@
  * package.json of its own, so Node.js and TypeScript take its files for CommonJS.
  * @module
  */
-import { createRequire } from "node:module";
 import { dirname } from "node:path";
 import type { esbuild } from "../bundle/deps.ts";
-import { licensesOf } from "../bundle/licenses.ts";
+import { licensesIn } from "../bundle/licenses.ts";
+import { COMPACT, onlyPackages, SMALL_ZOD } from "../bundle/packages.ts";
 import { ts } from "../rules/deps.ts";
 import { bundle } from "./bundle.ts";
 
@@ -54,10 +54,26 @@ export const NODE_IN_COMMON_JS: esbuild.BuildOptions = {
   define: { "import.meta.url": "moduleUrl", "import.meta.resolve": "undefined" },
 };
 
+/** That package has only ES modules, which Jest can't require. So the bundles in CommonJS contain it. */
+const PARSER = "eventsource-parser";
+
+/** The packages that every test node loads. As their own files, they would cost a test more than its node does. */
+export const TEST_NODE_PACKAGES: readonly string[] = [
+  "@exodus/bytes",
+  "@logtape/logtape",
+  "@opentelemetry/api",
+  "comlink",
+  "croner",
+  "hono",
+  "ipaddr.js",
+  "zod",
+];
+
 /** `orrery/testing` uses the package's client, so that `instanceof` works for its errors. */
 const TESTING: esbuild.BuildOptions = {
   ...NODE_IN_COMMON_JS,
-  plugins: [{
+  ...COMPACT,
+  plugins: [onlyPackages([PARSER, ...TEST_NODE_PACKAGES]), SMALL_ZOD, {
     name: "shared client",
     setup: (build) =>
       build.onResolve(
@@ -66,19 +82,6 @@ const TESTING: esbuild.BuildOptions = {
       ),
   }],
 };
-
-const PARSER = "eventsource-parser";
-
-/** That package has only ES modules, which Jest can't require. So the bundles in CommonJS contain it. */
-const WITH_PARSER: esbuild.Plugin = {
-  name: "event parser",
-  setup: (build) =>
-    build.onResolve({ filter: RegExp(`^${PARSER}$`) }, () => ({ path: parserFile() })),
-};
-
-function parserFile(): string {
-  return createRequire(`${Deno.cwd()}/`).resolve(PARSER);
-}
 
 /** `text` with `.js` in place of `.ts` in the names of modules. */
 export function withJsNames(text: string): string {
@@ -94,20 +97,21 @@ export async function writeEntries(
     readonly typed?: readonly string[];
   },
 ): Promise<void> {
-  const common = { outbase: ".", packages: "external" } as const;
-  await bundle({ ...common, entryPoints: [...esm], outdir: folder, format: "esm" });
+  const entryPoints = [...esm];
+  await bundle({ entryPoints, outbase: ".", outdir: folder, format: "esm", packages: "external" });
+  const builds: esbuild.Metafile[] = [];
   for (const entry of commonJs) {
-    const own = entry === ENTRIES.testing ? TESTING : {};
-    await bundle({
-      ...common,
-      ...own,
-      plugins: [WITH_PARSER, ...own.plugins ?? []],
+    const { metafile } = await bundle({
+      ...entry === ENTRIES.testing ? TESTING : { plugins: [onlyPackages([PARSER])] },
       entryPoints: [entry],
+      outbase: ".",
       outdir: `${folder}/cjs`,
       format: "cjs",
+      metafile: true,
     });
+    builds.push(metafile!);
   }
-  write(`${folder}/cjs/LICENSES.txt`, licensesOf([parserFile()]));
+  write(`${folder}/cjs/LICENSES.txt`, licensesIn(...builds));
   write(`${folder}/cjs/package.json`, '{ "type": "commonjs" }\n');
   for (const [path, text] of declarationsOf([...commonJs, ...typed])) {
     write(`${folder}/${path}`, withJsNames(text));

@@ -6,7 +6,8 @@
  * @module
  */
 import type { esbuild } from "../bundle/deps.ts";
-import { licensesOf } from "../bundle/licenses.ts";
+import { licensesIn } from "../bundle/licenses.ts";
+import { COMPACT, SMALL_ZOD } from "../bundle/packages.ts";
 import { bundle } from "./bundle.ts";
 import { ENTRIES, NODE_IN_COMMON_JS } from "./entries.ts";
 
@@ -18,7 +19,7 @@ const LEFT_OUT: esbuild.Plugin = {
   name: "left out",
   setup: (build) =>
     build.onLoad(
-      { filter: /[\\/](graphql[\\/]engine|alert[\\/]delivery[\\/]deps)\.ts$/ },
+      { filter: /[\\/](graphql[\\/](deps|engine)|alert[\\/]delivery[\\/]deps)\.ts$/ },
       () => ({
         contents:
           'throw new Error("the test node of orrery-sdk has no GraphQL and sends no e-mail");',
@@ -30,19 +31,14 @@ const LEFT_OUT: esbuild.Plugin = {
 export async function writeTestNode(folder: string): Promise<void> {
   const { metafile } = await bundle({
     ...NODE_IN_COMMON_JS,
+    ...COMPACT,
     entryPoints: [NODE],
     outfile: `${folder}/${NODE_FILE}`,
     format: "cjs",
-    mainFields: ["module", "main"],
-    plugins: [LEFT_OUT],
-    minifyWhitespace: true,
-    minifySyntax: true,
-    lineLimit: 200,
+    plugins: [LEFT_OUT, SMALL_ZOD],
     metafile: true,
   });
-  const { inputs = {} } = Object.values(metafile?.outputs ?? {})[0] ?? {};
-  const used = Object.keys(inputs).filter((file) => inputs[file]!.bytesInOutput > 0);
-  Deno.writeTextFileSync(`${folder}/test_node.LICENSES.txt`, licensesOf(used));
+  Deno.writeTextFileSync(`${folder}/test_node.LICENSES.txt`, licensesIn(metafile!));
   for (const [format, below, up] of [["esm", "", "."], ["cjs", "/cjs", ".."]] as const) {
     // It uses the package's client, so that `instanceof` works for its errors.
     const outside = new Map([
