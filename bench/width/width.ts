@@ -10,7 +10,7 @@ import { PLAIN } from "./groups/jobs.ts";
 import { INSTALLERS } from "./languages.ts";
 import type { Row } from "./program/row.ts";
 import { Results, widthTables } from "./results.ts";
-import { Site, type SiteOptions } from "./site.ts";
+import { type Cost, Site, type SiteOptions } from "./site.ts";
 
 /** One program, with what has been measured of it. */
 interface Contestant extends Pick<SiteOptions, "side" | "store" | "build"> {
@@ -19,6 +19,8 @@ interface Contestant extends Pick<SiteOptions, "side" | "store" | "build"> {
 
 const WARM_UP_JOBS = 2_000;
 const PLAIN_JOBS = 10_000;
+/** Above it, the large size runs again, and that run counts: the first may have paid for compiling. */
+const SUSPECT_GROWTH = 1.2;
 
 /** Returns Markdown tables for each store. Rows that fail are named below them, and those of this checkout fail the command. */
 export async function measureWidth(options: BenchOptions): Promise<string[]> {
@@ -77,33 +79,41 @@ async function measureGroup(
   const installer = GROUPS[group].language && INSTALLERS[GROUPS[group].language];
   await using site = await Site.start({ ...one, language: await installer?.(one.build), profile });
   await site.measure({ group: "jobs", name: PLAIN.name, size: WARM_UP_JOBS });
-  // The size that runs later gains from the compiler's work, which must not hide a growth.
-  const stages = GROUPS[group].accumulates
-    ? ["warm-up", "usual", "large"]
-    : ["warm-up", "large", "usual"];
-  for (const stage of stages) {
-    for (const row of rows) {
-      const size = row.sizes[stage === "large" ? 1 : 0];
-      if (size === undefined) continue;
-      const round = { group, name: row.name, size };
-      const title =
-        `${one.side}${one.build.suffix} on ${one.store}, ${group}: ${row.name}, N = ${size}`;
-      try {
-        const cost = await site.measure(round);
-        if (stage === "warm-up") continue;
-        one.results.add(row, size, cost);
-        console.error(
-          `${title}: ${
-            JSON.stringify(
-              cost,
-              (_, value) => typeof value === "number" ? Math.round(value) : value,
-            )
-          }`,
-        );
-      } catch (error) {
-        console.error(`${title}: ${error}`);
-        one.results.failures.push(`Failed: ${title}: ${(error as Error).message.split("\n")[0]}`);
-      }
+  const costs = new Map<Row, (Cost | undefined)[]>(rows.map((row) => [row, []]));
+  const measure = async (row: Row, at: 0 | 1) => {
+    const size = row.sizes[at];
+    if (size !== undefined) {
+      costs.get(row)![at] = await tryRound(site, one, { group, name: row.name, size });
     }
+  };
+  // The first pass warms up. The size that runs later gains from the compiler's work, which must not hide a growth.
+  for (const at of GROUPS[group].accumulates ? [0, 0, 1] as const : [0, 1, 0] as const) {
+    for (const row of rows) await measure(row, at);
+  }
+  for (const [row, both] of costs) {
+    if (both[0] && both[1] && both[1].us > SUSPECT_GROWTH * both[0].us) await measure(row, 1);
+    both.forEach((cost, at) => cost && one.results.add(row, row.sizes[at]!, cost));
+  }
+}
+
+/** Prints the round's cost, or notes its failure. */
+async function tryRound(
+  site: Site,
+  one: Contestant,
+  round: Parameters<Site["measure"]>[0],
+): Promise<Cost | undefined> {
+  const { group, name, size } = round;
+  const title = `${one.side}${one.build.suffix} on ${one.store}, ${group}: ${name}, N = ${size}`;
+  try {
+    const cost = await site.measure(round);
+    console.error(
+      `${title}: ${
+        JSON.stringify(cost, (_, value) => typeof value === "number" ? Math.round(value) : value)
+      }`,
+    );
+    return cost;
+  } catch (error) {
+    console.error(`${title}: ${error}`);
+    one.results.failures.push(`Failed: ${title}: ${(error as Error).message.split("\n")[0]}`);
   }
 }
