@@ -18,6 +18,7 @@ import { orderedKeyFeature } from "./order/feature.ts";
 import { queueFeature } from "./queue/feature.ts";
 import { scheduleFeature } from "./schedule/feature.ts";
 import { sessionFeature } from "./session/feature.ts";
+import { tenantFeature } from "./tenant/feature.ts";
 import { timedPauseFeature } from "./timed_pause/feature.ts";
 import { uniqueKeyFeature } from "./unique/feature.ts";
 import { webhookFeature } from "./webhook/feature.ts";
@@ -39,6 +40,7 @@ const FEATURES = {
   keys: apiKeyFeature,
   sessions: sessionFeature,
   timedPauses: timedPauseFeature,
+  tenants: tenantFeature,
 };
 
 const ALL: readonly Feature[] = Object.values(FEATURES);

@@ -5,8 +5,12 @@
  * are in `config/` alone: whoever needs a setting requires this value, so a forgotten one doesn't compile.
  * @module
  */
+import type { RunLimits } from "./limiter/limits.ts";
+
 export interface NodeSettings {
   readonly jobs: { readonly finishStartedFirst: boolean };
   readonly workers: { readonly probation: boolean; readonly retryOnProbation: boolean };
   readonly namespaces: Readonly<Record<string, { readonly slots: number | null }>>;
+  /** The limits of every tenant in all queues together. */
+  readonly tenants?: RunLimits;
 }

@@ -21,6 +21,7 @@ import type { HistoryService } from "../services/history/history_service.ts";
 import type { JobService, NodeService } from "../services/jobs/service.ts";
 import type { KeyService } from "../services/keys/key_service.ts";
 import type { RecordService } from "../services/records/record_service.ts";
+import type { TenantService } from "../services/tenants/tenant_service.ts";
 import type { TimedPauses } from "../services/pauses/timed_pauses_driver.ts";
 import type { ReplayService } from "../services/replays/replay_service.ts";
 import type { ScheduleService } from "../services/schedules/service.ts";
@@ -100,6 +101,7 @@ export interface GatewayServices extends FeatureServices {
   readonly keys: KeyService;
   readonly workers: WorkerService;
   readonly timedPauses: TimedPauses;
+  readonly tenants: TenantService;
   readonly replays: ReplayService;
   readonly records: RecordService;
   readonly deadlocks: Pick<Deadlocks, "check">;

@@ -6,6 +6,7 @@
 import { IdMaker } from "../runtime/ids.ts";
 import { ActorHost } from "../actors/host_driver.ts";
 import { STORED_KINDS } from "../actors/features.ts";
+import type { NodeSettings } from "../actors/node_settings.ts";
 import type { Quotas } from "../actors/job/quota/quotas_driver.ts";
 import type { JobTemplate, RetryPolicy } from "../actors/job/spec.ts";
 import { requiresAuthentication } from "../config/relations.ts";
@@ -37,6 +38,8 @@ import { submissionsOf } from "./executor/submissions.ts";
 import type { Metrics } from "./metrics/metrics.ts";
 import { notificationsOf } from "./notifications.ts";
 import { applyQueues, makeSlots, queueCacheOf, quotasOf, warnOfOverrides } from "./queues.ts";
+import { applyTenants } from "./tenants.ts";
+import type { TenantService } from "../services/tenants/tenant_service.ts";
 import type { NodeTraces } from "./traces/node_traces.ts";
 import type { NodeWebhooks } from "./webhooks.ts";
 import { workerHooks } from "./workers.ts";
@@ -82,6 +85,7 @@ export interface Assembly extends AssemblyOptions, NodeActors {
   readonly quotas: Quotas;
   readonly queues: QueueSettingsCache;
   readonly timedPauses: TimedPauses;
+  readonly tenants: TenantService;
   readonly keys: KeyCache;
   readonly feed: WritableJobFeed;
   readonly alerts: NodeAlerts;
@@ -175,6 +179,12 @@ export function assemble(options: AssemblyOptions): Assembly {
   const { registry } = workers;
   const targets = { slots, permits, system, registry, host, alone: nodes.isAlone };
   const timedPauses: TimedPauses = applyQueues(queues, config, targets);
+  const tenants = applyTenants({
+    ...targets,
+    queues,
+    settings: config as NodeSettings,
+    allows: (feature) => versions.allows(feature),
+  });
 
   const declarations: NodeDeclarations = new NodeDeclarations({
     config,
@@ -205,6 +215,7 @@ export function assemble(options: AssemblyOptions): Assembly {
     gateways: cluster?.nodes.gateways(),
     slots,
     timedPauses,
+    tenants,
     keys,
     alerts,
     webhooks,

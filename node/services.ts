@@ -62,6 +62,7 @@ function basicServices(options: ServicesOptions): NodeServices {
   const services: Omit<NodeServices, "backlogs" | "deadlocks"> = {
     ...servicesOfFeatures(features),
     timedPauses: options.timedPauses,
+    tenants: options.tenants,
     replayWarnings: (namespaces) => options.replayWarnings.list(namespaces),
     records: createRecordService(system, () => options.host.readSettings()),
     jobs: createJobService({

@@ -20,8 +20,15 @@ import {
   sameLimits,
   UNLIMITED,
 } from "../limiter/limits.ts";
+import { areSetLimits, changedTenantSettings } from "../tenant/limits.ts";
 import { type NamedPause, PAUSE_KINDS } from "./named_pauses.ts";
-import { type QueueMessage, type QueueReply, type QueueState, updatedQueue } from "./state.ts";
+import {
+  type QueueMessage,
+  type QueueReply,
+  type QueueState,
+  type TenantsMessage,
+  updatedQueue,
+} from "./state.ts";
 
 /** `Snapshot.kind` of a queue's settings. */
 export const QUEUE_KIND = "queue";
@@ -43,8 +50,10 @@ export function queueId(name: string): ActorId {
   return actorId(QUEUE_ID_PREFIX + escaped);
 }
 
+type Message = QueueMessage | TenantsMessage;
+
 /** The behaviour of queues' settings. */
-export const queueBehaviour: Behaviour<QueueState, QueueMessage, QueueReply, never> = {
+export const queueBehaviour: Behaviour<QueueState, Message, QueueReply, never> = {
   kind: QUEUE_KIND,
   decode: decodeQueue,
   encode: (state) => ({ head: encodeHead(state), index: indexingOf(state) }),
@@ -67,7 +76,9 @@ export function draftOfQueue(state: QueueState, nowMs: number): Omit<Draft, "sha
 export function decodeQueue({ id, head, body }: Snapshot): QueueState {
   return decoded(id, "a queue's settings", () => {
     const { name } = withFields(JSON.parse(body), { name: "string" });
-    const fields = withFields(JSON.parse(head), { paused: "boolean" });
+    const stored = JSON.parse(head);
+    const { tenants } = stored;
+    const fields = withFields(tenants ? stored.settings : stored, { paused: "boolean" });
     const { paused, concurrency, rate, perKey, keys, pauses, followsConfiguration } = fields;
     const { weight } = fields;
     const limits = { concurrency, rate };
@@ -75,6 +86,9 @@ export function decodeQueue({ id, head, body }: Snapshot): QueueState {
       throw new TypeError("its limits are not valid");
     }
     if (!arePauses(pauses)) throw new TypeError("its pauses are not valid");
+    if (tenants && !areSetLimits(tenants.common)) {
+      throw new TypeError("its tenants' limits are not valid");
+    }
     if (!isWeight(weight)) throw new TypeError("its weight is not valid");
     return {
       name,
@@ -84,6 +98,7 @@ export function decodeQueue({ id, head, body }: Snapshot): QueueState {
       perKey,
       ...(keys && { keys }),
       ...(pauses && { pauses }),
+      ...(tenants && { tenants }),
       ...(followsConfiguration === true && { followsConfiguration }),
     };
   });
@@ -96,15 +111,20 @@ export function pausedQueue(id: ActorId): QueueState {
   return { name, paused: true, ...UNLIMITED, perKey: UNLIMITED };
 }
 
-function set(state: QueueState, message: QueueMessage): Step<QueueState, QueueReply, never> {
+function set(state: QueueState, message: Message): Step<QueueState, QueueReply, never> {
   const next = changed(state, message);
   const isSame = sameSettings(state, next) &&
     state.followsConfiguration === next.followsConfiguration;
   return { state: isSame ? state : next, reply: { kind: "set" }, effects: [] };
 }
 
-function changed(state: QueueState, message: QueueMessage): QueueState {
-  const { kind: _, pauseChange, keysInForce = state.keys, ...update } = message;
+function changed(state: QueueState, message: Message): QueueState {
+  if (message.kind === "tenants") {
+    const { tenants: before, ...settings } = state;
+    const tenants = changedTenantSettings(before, message.change);
+    return { ...settings, ...(tenants && { tenants }) };
+  }
+  const { kind: _, tenants: _known, pauseChange, keysInForce = state.keys, ...update } = message;
   if (pauseChange) return updatedQueue({ ...state, pauseChange });
   const { followsConfiguration, paused } = state;
   if (update.only === "reset") {
@@ -120,13 +140,16 @@ export function sameSettings(left: QueueState, right: QueueState): boolean {
     !left.perKey.ordered === !right.perKey.ordered &&
     left.perKey.inherit === right.perKey.inherit &&
     sameLimits(left.perKey, right.perKey) && sameKeyLimits(left.keys, right.keys) &&
-    JSON.stringify(left.pauses) === JSON.stringify(right.pauses);
+    JSON.stringify(left.pauses) === JSON.stringify(right.pauses) &&
+    JSON.stringify(left.tenants) === JSON.stringify(right.tenants);
 }
 
 function encodeHead(state: QueueState): string {
   const { paused, concurrency, rate, perKey, keys, pauses, followsConfiguration } = state;
   const head = { paused, concurrency, rate, perKey, keys, pauses, followsConfiguration };
-  return JSON.stringify({ ...head, weight: state.weight });
+  const [settings, { tenants }] = [{ ...head, weight: state.weight }, state];
+  // 0.10.0 would ignore tenants' limits. It can't read this form, and so starts no job in the pattern's queues.
+  return JSON.stringify(tenants ? { tenants, settings } : settings);
 }
 
 function isWeight(value: unknown): value is number | undefined {

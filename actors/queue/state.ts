@@ -13,6 +13,7 @@ import {
   type RunLimits,
   UNLIMITED,
 } from "../limiter/limits.ts";
+import type { TenantSettings, TenantSettingsChange } from "../tenant/limits.ts";
 import { changedPauses, type NamedPause, type PauseChange } from "./named_pauses.ts";
 
 /** A queue's settings; they are all of its state. Its limits are cluster-wide. */
@@ -33,6 +34,8 @@ export interface QueueState extends QueueLimits {
   };
   /** Only patterns have any; never empty. */
   readonly pauses?: readonly NamedPause[];
+  /** Only patterns have them, and only a {@link TenantsMessage} changes them. */
+  readonly tenants?: TenantSettings;
   /**
    * Its limits, `weight`, `perKey` and `keys` are those of each node's configuration. Stored ones are then only a copy for nodes
    * before 0.9.0, which ignore this mark, and drop it when they change the queue.
@@ -87,6 +90,12 @@ export type QueueMessage = Omit<QueueUpdate, "name" | "keys" | "pauses"> & {
   /** The `keys` in force on the sender's node. They count only in place of those of the configuration. */
   readonly keysInForce?: KeyLimits;
 };
+
+/** Changes a pattern's `tenants`, and nothing else. */
+export interface TenantsMessage {
+  readonly kind: "tenants";
+  readonly change: TenantSettingsChange;
+}
 
 /** A queue's replies. */
 export type QueueReply = { readonly kind: "set" };

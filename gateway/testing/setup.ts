@@ -18,6 +18,10 @@ import { timedPauseBehaviour } from "../../actors/timed_pause/behaviour.ts";
 import { TimedPausesInForce } from "../../actors/timed_pause/in_force.ts";
 import { Nodes } from "../../runtime/cluster/nodes_driver.ts";
 import { TimedPauses } from "../../services/pauses/timed_pauses_driver.ts";
+import { UNLIMITED } from "../../actors/limiter/limits.ts";
+import { queueBehaviour } from "../../actors/queue/behaviour.ts";
+import { tenantBehaviour } from "../../actors/tenant/behaviour.ts";
+import { TenantService } from "../../services/tenants/tenant_service.ts";
 import { HistoryService } from "../../services/history/history_service.ts";
 import { createGateway, type Gateway } from "../gateway.ts";
 import type { GatewayOptions } from "../options.ts";
@@ -129,6 +133,7 @@ export function fakeServices(
   });
   const services = {
     timedPauses: timedPausesOn(clock),
+    tenants: tenantsOn(clock),
     workers: new WorkerService({
       clock,
       system: flowSystem,
@@ -163,6 +168,21 @@ export function timedPausesOn(clock: Clock): TimedPauses {
     nodes: new Nodes("a" as InstanceId),
     inForce: new TimedPausesInForce(),
     onChange() {},
+  });
+}
+
+/** Tenants' limits over an actor system without a store. No job runs. */
+export function tenantsOn(clock: Clock): TenantService {
+  return new TenantService({
+    clock,
+    system: new FakeSystem(clock.wallMs()).host(queueBehaviour).host(tenantBehaviour),
+    queues: plainQueueCache([]),
+    configured: UNLIMITED,
+    allows: () => true,
+    nodes: {
+      running: (lanes) => Promise.resolve(lanes.map(() => 0)),
+      changed: () => Promise.resolve(),
+    },
   });
 }
 

@@ -92,9 +92,9 @@ export class QueueSettingsCache {
 
   /** The settings that apply on this node while the store has these. */
   inForce(stored: QueueSettings): QueueSettings {
-    const { name, paused, followsConfiguration } = stored;
+    const { name, paused, followsConfiguration, tenants } = stored;
     return followsConfiguration
-      ? { ...this.configured(name), paused, followsConfiguration }
+      ? { ...this.configured(name), paused, followsConfiguration, ...(tenants && { tenants }) }
       : stored;
   }
 

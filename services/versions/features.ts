@@ -17,6 +17,7 @@ import { keepsSignals } from "../../actors/job/waits/key_signal_state.ts";
 import { CHILD_OUTBOX, type ChildNews } from "../../actors/job/waits/outbox.ts";
 import { hasKeptKeys } from "../../actors/job/waits/step_keys.ts";
 import { isTold } from "../../actors/outbox/outbox.ts";
+import { decodeQueue, QUEUE_KIND } from "../../actors/queue/behaviour.ts";
 import { decodeWebhook, needsRound, WEBHOOK_KIND } from "../../actors/webhook/codec.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
 
@@ -111,6 +112,14 @@ export const FEATURES = {
       kind: JOB_KIND,
       preventsRollback: (snapshot) => decodeJob(snapshot).pages !== undefined,
       advice: "let these jobs read their signals, or use orrery drop-signals",
+    },
+  },
+  tenantLimits: {
+    title: "tenants' limits over many queues",
+    stored: {
+      kind: QUEUE_KIND,
+      preventsRollback: (snapshot) => decodeQueue(snapshot).tenants !== undefined,
+      advice: "remove the common limits and those of each tenant, in these queues",
     },
   },
   // The previous release reads the following, but never finishes them. So they need no gate.
