@@ -11,6 +11,7 @@
  * lane for any handler moves to that of its own when it is woken.
  * @module
  */
+import { isTenantLane, tenantOfLane } from "../actors/tenant/lanes.ts";
 import { unreachable } from "../runtime/fault.ts";
 import type { ActorId, InstanceId } from "../runtime/ids.ts";
 import { ChurnMap } from "../runtime/memory/churn_map.ts";
@@ -109,6 +110,11 @@ export class Dispatcher implements WakeAdmission {
     const hasPausedWorker = name !== undefined &&
       remoteWorkers.registry.hasPaused({ name, queue: queueOfLane(lane) ?? "" });
     if (hasPausedWorker && this.poolOf(lane) === NOBODY) return { kind: "paused-workers" };
+    const reached = slots.reachedTenantOf(baseLane(lane));
+    if (reached !== undefined) {
+      const { kind, name, limits } = reached;
+      return { kind, tenant: { ...tenantOfLane(name), limits } };
+    }
     const limit = slots.refusalOf(baseLane(lane));
     if (limit !== null) return { kind: limit };
     if (name === undefined) return { kind: "slot" };
@@ -160,6 +166,7 @@ export class Dispatcher implements WakeAdmission {
     due.match({
       waitingFor: (pool) => own.pools.includes(pool) ? [own] : polls.waitingFor(pool),
       limitOf: this.#limitOf,
+      rivalsOf: this.#rivalsOf,
       sharesLimits,
     });
     workers.endMatch(takes, due, polls);
@@ -246,13 +253,17 @@ export class Dispatcher implements WakeAdmission {
 
   readonly #weightOf = (line: string): number => this.#options.slots.weightOf(line);
 
+  readonly #rivalsOf = (key: string): readonly string[] => this.#options.slots.rivalsOf(key);
+
   readonly #limitOf = (lane: string): LimitScope | undefined => {
     const { slots } = this.#options;
     const base = baseLane(lane);
     const name = slots.tightestOf(base)?.name;
     if (name === undefined || slots.refusalOf(base) !== null) return undefined;
     if (name === laneWithoutKey(base)) return "queue";
-    return name === base ? "key" : (queue) => slots.groupsOf(queue).includes(name);
+    return name === base || isTenantLane(name)
+      ? "key"
+      : (queue) => slots.groupsOf(queue).includes(name);
   };
 
   #run(id: ActorId, effect: RunEffect): void {

@@ -3,7 +3,8 @@
  *
  * Intuition: a slot is reserved before a job is woken, becomes a running attempt when the start was committed, and is
  * free again when the attempt ends or when the wake-up did not lead to one. Queues may have a common limit, as those of
- * a namespace do: a slot taken in one of them also counts in their group, which is a queue without jobs.
+ * a namespace do: a slot taken in one of them also counts in their group, which is a queue without jobs. In the
+ * same way, a slot of a key counts in the lanes of its tenant (actors/tenant/lanes.ts).
  *
  * Invariants: dispatch.Q1. Reserved and running never exceed the node's slots, nor a queue's or a key's concurrency. A
  * queue with slots of its own takes none of the node's, and waits for none.
@@ -14,12 +15,17 @@
  *       answer: otherwise jobs that need no claim would take every turn of its key and queue.
  *   dispatch.Q6. Where queues have weights, several jobs of a queue may do so, and each waits for as many more answers as
  *       there are jobs before it: otherwise the queue would get only one of the slots that become free together.
+ *   dispatch.Q7. No job starts while its tenant's limits aren't known. The first keeps its slot as for a claim.
  * @module
  */
-import type { Refusal } from "../actors/limiter/limits.ts";
+import { keyOfLane, queueOfLane } from "../actors/job/codec.ts";
+import type { Refusal, RunLimits } from "../actors/limiter/limits.ts";
 import type { Admission, JobsAhead, LimitReached } from "../actors/limiter/local/admission.ts";
+import { patternOver } from "../actors/queue/pauses.ts";
+import { isTenantLane, tenantLane } from "../actors/tenant/lanes.ts";
 import { ChurnMap } from "../runtime/memory/churn_map.ts";
-import { laneWithoutKey } from "../runtime/snapshot.ts";
+import { hasKey, laneWithoutKey } from "../runtime/snapshot.ts";
+import { TenantTurns } from "./tenant_turns.ts";
 
 /** A queue's limits; none: only the node's slots bound it. */
 export interface QueueSlotLimits {
@@ -43,14 +49,27 @@ export type GroupsOf = (line: string) => readonly string[];
 const NONE: readonly string[] = [];
 const NO_GROUPS: GroupsOf = () => NONE;
 const NONE_AHEAD: JobsAhead = () => 0;
-/** Answers that a job waits for: one may be to an earlier claim, and its namespace has its own limiter. */
+/** Answers that a job waits for: one may be to an earlier claim, and each of its limits has its own limiter. */
 const CLAIMS_MAX = 4;
 /** Jobs that may wait for the claims of one limit where queues have weights (dispatch.Q6). */
 const WEIGHTED_WAITERS_MAX = 16;
 
+/** The limits of tenants, which are named by their lanes. */
+export interface Tenants {
+  /** Those in which the jobs of this lane count, the widest first. */
+  lanesOf(lane: string): readonly string[];
+  /** As last read; undefined: never. */
+  limitsOf(name: string): RunLimits | undefined;
+  needsPermits(name: string): boolean;
+  /** Reads the limits if need be, and then frees the tenant's lane. `soon`: a job may keep its slot for that. */
+  need(name: string): "known" | "soon" | "late";
+  /** Resolves when those that are `soon` are no longer; undefined: all are known. */
+  arrivalOf(names: readonly string[]): Promise<unknown> | undefined;
+}
+
 /** A limit on the attempts of a lane. */
 export interface LaneLimit {
-  /** The key's lane, the queue, or its group. */
+  /** The key's lane, its tenant's, the queue, or its group. */
   readonly name: string;
   /** Infinity: it is only a rate. */
   readonly concurrency: number;
@@ -67,8 +86,11 @@ class QueueCounts {
   readonly claiming = new ChurnMap<string, number>();
   /** The queues whose weight isn't 1. */
   readonly weighted = new Set<string>();
-  /** The queues that each group has refused. */
+  /** The queues that each group has refused, and the lanes that each tenant has. */
   readonly refused = new Map<string, Set<string>>();
+  /** Null: no tenant has a limit. */
+  tenants: Tenants | null = null;
+  readonly turns = new TenantTurns();
   admission: Admission | null = null;
   onFreed: (lane: string) => void = () => {};
   isPausedWithOthers: (line: string) => boolean = () => false;
@@ -103,6 +125,59 @@ export class Slots {
     this.#queues.admission = admission;
   }
 
+  /** Applies tenants' limits, and counts the slots that are taken already. Also called when `lanesOf` has other answers. */
+  countTenants(tenants: Tenants | null): void {
+    const { taken, claiming, refused } = this.#queues;
+    this.#queues.tenants = tenants;
+    for (const name of refused.keys()) if (isTenantLane(name)) this.freed(name);
+    for (const counts of [taken, claiming]) {
+      for (const name of counts.keys()) if (isTenantLane(name)) counts.delete(name);
+      for (const [lane, count] of [...counts]) {
+        for (const name of this.tenantsOf(lane)) add(counts, name, count);
+      }
+    }
+  }
+
+  /** The lanes of the tenants in which the jobs of this lane count, the widest first. */
+  tenantsOf(lane: string): readonly string[] {
+    return this.#queues.tenants?.lanesOf(lane) ?? NONE;
+  }
+
+  /** The lanes of the tenants in which slots are taken. */
+  busyTenants(): string[] {
+    return this.#queues.taken.keys().filter(isTenantLane);
+  }
+
+  /** Slots taken in the queues of a pattern, by tenants' lanes, whether it has limits or not. Cost: O(slots). */
+  takenByTenant(pattern: string): ReadonlyMap<string, number> {
+    const counts = new Map<string, number>();
+    for (const [lane, count] of this.#queues.taken) {
+      if (!hasKey(lane) || patternOver([pattern], queueOfLane(lane) ?? "") === undefined) continue;
+      const name = tenantLane({ pattern, key: keyOfLane(lane)! });
+      counts.set(name, (counts.get(name) ?? 0) + count);
+    }
+    return counts;
+  }
+
+  /** The lanes in other queues that get the room under the limits of this lane's tenant first (tenant.TT1). */
+  rivalsOf(lane: string): readonly string[] {
+    const tenants = this.tenantsOf(lane);
+    return tenants.length === 0
+      ? NONE
+      : tenants.flatMap((name) => this.#queues.turns.before(name, lane));
+  }
+
+  /** The tenant of this lane whose limit is known to be reached; undefined: none. */
+  reachedTenantOf(lane: string): { name: string; kind: Refusal; limits: RunLimits } | undefined {
+    const { tenants, admission } = this.#queues;
+    for (const name of this.tenantsOf(lane)) {
+      const limits = tenants!.limitsOf(name);
+      const kind = this.#leftIn(name) <= 0 ? "concurrency" : admission?.refusalOf(name);
+      if (kind && limits) return { name, kind, limits };
+    }
+    return undefined;
+  }
+
   /** `listener` is called with each lane or queue whose limits may have room again. */
   onFreed(listener: (lane: string) => void): void {
     this.#queues.onFreed = listener;
@@ -113,7 +188,7 @@ export class Slots {
     const { onFreed, refused } = this.#queues;
     onFreed(name);
     if (refused.size === 0) return;
-    for (const group of [name, ...this.groupsOf(laneWithoutKey(name))]) {
+    for (const group of [name, ...this.groupsOf(laneWithoutKey(name)), ...this.tenantsOf(name)]) {
       refused.get(group)?.forEach((line) => onFreed(line));
       refused.delete(group);
     }
@@ -170,7 +245,7 @@ export class Slots {
     const free = this.freeFor(laneWithoutKey(lane));
     if (free <= 0) return "no-slot";
     const room = this.#admit(lane, { wanted: Math.min(wanted, free), ahead: this.#ahead });
-    if (typeof room === "number") this.force(lane, room);
+    if (typeof room === "number") this.#take(lane, room);
     return room;
   }
 
@@ -183,19 +258,32 @@ export class Slots {
     done: (isReserved: boolean) => void,
     claimsLeft = this.#claimsFor(lane),
   ): void {
-    const { admission, claiming } = this.#queues;
+    const { admission, claiming, tenants } = this.#queues;
     this.#reserved++;
     this.#countIn(lane, 1, claiming);
-    admission?.afterClaims(this.sharedOf(lane), () => {
+    const arrival = tenants?.arrivalOf(this.tenantsOf(lane)); // (dispatch.Q7)
+    const resume = () => {
       this.#reserved--;
       this.#countIn(lane, -1, claiming);
       const room = this.#admit(lane, { wanted: 1, ahead: NONE_AHEAD });
       if (room === "claiming" && claimsLeft > 1) return this.claim(lane, done, claimsLeft - 1);
-      if (room === 1) this.force(lane);
+      if (room === 1) this.#take(lane, 1);
       else this.#reserved++;
       done(room === 1);
       this.freed(lane);
-    });
+    };
+    if (arrival === undefined) admission?.afterClaims(this.sharedOf(lane), resume);
+    else void arrival.then(resume);
+  }
+
+  #take(lane: string, count: number): void {
+    this.force(lane, count);
+    for (const name of this.tenantsOf(lane)) {
+      this.#queues.turns.started(name, lane, {
+        count,
+        weight: this.weightOf(laneWithoutKey(lane)),
+      });
+    }
   }
 
   /** (dispatch.Q6) */
@@ -243,7 +331,7 @@ export class Slots {
     return tightest;
   }
 
-  /** The limits on how many attempts of the lane run at once: those of its groups, its queue and its key. */
+  /** The limits on how many attempts of the lane run at once: those of its groups, its queue, its tenant and its key. */
   limitsOf(lane: string): Pick<LaneLimit, "name" | "concurrency">[] {
     return this.#namesOf(lane).map((name) => ({ name, concurrency: this.#concurrencyOf(name) }))
       .filter(({ concurrency }) => concurrency < Infinity);
@@ -269,11 +357,12 @@ export class Slots {
       this.groupsOf(line).length > 0;
   }
 
-  /** Tells whether a limit counts the attempts of this lane: its queue's, its key's or its group's. */
+  /** Tells whether a limit counts the attempts of this lane: its queue's, its key's, its tenant's or its group's. */
   countsAttempts(lane: string): boolean {
     const line = laneWithoutKey(lane);
     const limits = this.#queues.limits.get(line) ?? OPEN;
-    return this.#isLimited(line) || line !== lane && concurrencyOf(lane, limits) !== null;
+    return this.#isLimited(line) ||
+      line !== lane && (concurrencyOf(lane, limits) !== null || this.tenantsOf(lane).length > 0);
   }
 
   /** A reserved slot has not led to an attempt (dispatch.Q2). */
@@ -317,27 +406,30 @@ export class Slots {
     if (this.isPaused(laneWithoutKey(lane))) return "no-queue";
     if (this.#queues.isKeyPaused(lane)) return "no-key";
     if (!this.countsAttempts(lane)) return wanted;
+    const { admission, tenants } = this.#queues;
+    const names = this.#namesOf(lane);
     let room = wanted;
-    for (const name of this.#namesOf(lane)) {
-      room = Math.min(room, this.#leftIn(name) - ahead(name));
+    for (const name of names) {
+      const state = tenants !== null && isTenantLane(name) ? tenants.need(name) : "known";
+      if (state === "soon" && ahead(name) === 0) return "claiming"; // (dispatch.Q7)
+      room = state === "known" ? Math.min(room, this.#leftIn(name) - ahead(name)) : 0;
       if (room <= 0) return this.#refusedBy(name, lane);
     }
-    // Groups first: they have no rates, so nothing is used up if the lane is refused.
-    for (const name of this.sharedOf(lane).toReversed()) {
-      const permit = this.#queues.admission?.admit(name, ahead, this.#waitersMax) ?? "held";
-      if (permit === "held") room = 1;
-      else return permit === "claiming" || name === lane ? permit : this.#refusedBy(name, lane);
-    }
-    return room;
+    if (this.sharedOf(lane).length === 0) return room;
+    const permit = admission?.admit(names, ahead, this.#waitersMax) ?? "held";
+    if (typeof permit === "object") return this.#refusedBy(permit.refusedBy, lane);
+    return permit === "held" ? 1 : permit;
   }
 
   #refusedBy(name: string, lane: string): LimitReached {
-    const { refused } = this.#queues;
+    const { refused, turns } = this.#queues;
     const line = laneWithoutKey(lane);
     if (name === line) return "no-queue";
     if (name === lane) return "no-key";
-    refused.set(name, (refused.get(name) ?? new Set<string>()).add(line));
-    return "no-queue";
+    const isTenant = isTenantLane(name);
+    if (isTenant) turns.refused(name, lane);
+    refused.set(name, (refused.get(name) ?? new Set<string>()).add(isTenant ? lane : line));
+    return isTenant ? "no-key" : "no-queue";
   }
 
   #returnPermits(lane: string): void {
@@ -349,13 +441,19 @@ export class Slots {
     return this.#queues.limits.get(line)?.paused || this.#queues.isPausedWithOthers(line);
   }
 
-  /** The groups of the lane's queue, that queue, and its key. */
+  /** The groups of the lane's queue, that queue, its tenants, and its key. */
   #namesOf(lane: string): string[] {
     const line = laneWithoutKey(lane);
-    return line === lane ? [...this.groupsOf(line), line] : [...this.groupsOf(line), line, lane];
+    return line === lane
+      ? [...this.groupsOf(line), line]
+      : [...this.groupsOf(line), line, ...this.tenantsOf(lane), lane];
   }
 
   #concurrencyOf(name: string): number {
+    const { tenants } = this.#queues;
+    if (tenants !== null && isTenantLane(name)) {
+      return tenants.limitsOf(name)?.concurrency ?? Infinity;
+    }
     const line = laneWithoutKey(name);
     const limits = this.#queues.limits.get(line) ?? OPEN;
     return (name === line ? limits.concurrency : concurrencyOf(name, limits)) ?? Infinity;
@@ -365,8 +463,14 @@ export class Slots {
     return this.#concurrencyOf(name) - this.takenIn(name);
   }
 
-  /** This lane, and the groups of its queue, as far as their limits are cluster-wide. */
+  /** This lane, the groups of its queue, and its tenants, as far as their limits need permits. */
   sharedOf(lane: string): readonly string[] {
+    const [shared, { tenants }] = [this.#sharedByQueue(lane), this.#queues];
+    if (tenants === null) return shared;
+    return [...shared, ...tenants.lanesOf(lane).filter((name) => tenants.needsPermits(name))];
+  }
+
+  #sharedByQueue(lane: string): readonly string[] {
     if (this.#queues.limits.size === 0) return NONE;
     const line = laneWithoutKey(lane);
     const groups = this.groupsOf(line);
@@ -381,6 +485,7 @@ export class Slots {
     const line = laneWithoutKey(lane);
     if (line !== lane) add(counts, line, by);
     for (const group of this.groupsOf(line)) add(counts, group, by);
+    for (const tenant of this.tenantsOf(lane)) add(counts, tenant, by);
   }
 }
 

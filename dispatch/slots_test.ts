@@ -133,7 +133,7 @@ Deno.test("a group with a cluster-wide limit needs permits, and gets unused ones
   const room = { admit: "held" as PermitAnswer };
   const slots = new Slots(10, {}, () => ["job/group"]);
   slots.join({
-    admit: (lane) => (told.push(`admit ${lane}`), room.admit),
+    admit: ([widest]) => (told.push(`admit ${widest}`), room.admit),
     afterClaims: () => {},
     roomIn: () => 1,
     refusalOf: () => null,
@@ -146,7 +146,7 @@ Deno.test("a group with a cluster-wide limit needs permits, and gets unused ones
   slots.ended(A);
   assert.equal(slots.reserve(A), 1);
   slots.settled(A);
-  room.admit = "no-queue";
+  room.admit = { refusedBy: "job/group" };
   assert.equal(slots.reserve(A), "no-queue");
   const group = "job/group";
   assert.deepEqual(told, [
@@ -159,12 +159,12 @@ Deno.test("a group with a cluster-wide limit needs permits, and gets unused ones
 });
 
 Deno.test("a job keeps its slot and its queue's room while its permit is claimed (dispatch.Q5)", () => {
-  for (const answer of ["held", "no-key"] as const) {
+  for (const answer of ["held", { refusedBy: "job/a/k" }] as const) {
     const slots = new Slots(10);
     let permit: PermitAnswer = "claiming";
     let answered = () => {};
     slots.join({
-      admit: (lane) => lane === A ? "held" : permit,
+      admit: (names) => names.at(-1) === A ? "held" : permit,
       afterClaims: (_, then) => answered = then,
       roomIn: () => 0,
       refusalOf: () => null,

@@ -5,13 +5,15 @@
  * itself could report to nobody, so they are interrupted. What the members still need to know reaches them through its
  * standby session, since no link may be left.
  *
- * Invariants: dispatch.SB1. A handler that goes on after its signal keeps its node's permits in its queue.
+ * Invariants: dispatch.SB1. A handler that goes on after its signal keeps its node's permits in its queue and of tenants.
  * dispatch.SB2. A worker that reaches only such a node keeps its leases, and the ends of its attempts are stored, as
  * far as they fit into the session.
  * dispatch.SB3. Attempts that were lost on their way to a poll are given back, whichever of the two nodes steps out:
  * an idle worker sends no heartbeat that would show it.
  * @module
  */
+import { patternOver } from "../actors/queue/pauses.ts";
+import { patternOfTenantsQueue } from "../actors/tenant/lanes.ts";
 import { delay } from "../runtime/async.ts";
 import type { Clock } from "../runtime/clock.ts";
 import type { InstanceId } from "../runtime/ids.ts";
@@ -116,7 +118,11 @@ export class Standby implements Workload {
 
   /** (dispatch.SB1) */
   runsIn(boot: InstanceId, queue: string): boolean {
-    return this.#ofOthers.get(boot)?.queues?.includes(queue) === true;
+    const queues = this.#ofOthers.get(boot)?.queues ?? [];
+    const pattern = patternOfTenantsQueue(queue);
+    return queues.some((one) =>
+      pattern === undefined ? one === queue : patternOver([pattern], one)
+    );
   }
 
   excluded(): void {

@@ -4,7 +4,8 @@
  * @module
  */
 import { handlerOfLane } from "../actors/job/codec.ts";
-import type { Refusal } from "../actors/limiter/limits.ts";
+import type { Refusal, RunLimits } from "../actors/limiter/limits.ts";
+import type { Tenant } from "../actors/tenant/lanes.ts";
 import { reportIfBug } from "../runtime/caught_bug.ts";
 import type { Channel, Nodes } from "../runtime/cluster/nodes_driver.ts";
 import type { ActorId } from "../runtime/ids.ts";
@@ -13,9 +14,11 @@ import { baseLane, type DueEntry } from "../runtime/snapshot.ts";
 /** A node that hangs must not hold up a list of jobs. */
 const OWNER_WAIT = { deadlineMs: 250 } as const;
 
+export type ReachedTenant = Tenant & { readonly limits: RunLimits };
+
 export type WaitCause =
-  /** A limit is reached, or its limiter has not said yet whether it is. */
-  | { readonly kind: Refusal; readonly isUnanswered?: true }
+  /** A limit is reached, or its limiter has not said yet whether it is. `tenant`: it is that of a tenant. */
+  | { readonly kind: Refusal; readonly isUnanswered?: true; readonly tenant?: ReachedTenant }
   /** All slots of the nodes, or of the workers, are busy. `hasProbation`: apart from workers on probation. */
   | { readonly kind: "slot" | "worker"; readonly hasProbation?: true }
   /** No node that can start jobs has said that it owns the job; those named in `silent` have said nothing. */

@@ -21,6 +21,8 @@ import { PermitsDriver } from "../actors/limiter/local/permits_driver.ts";
 import { Attempts, type AttemptsOptions } from "../dispatch/attempts_driver.ts";
 import { Dispatcher, type DispatcherOptions } from "../dispatch/dispatcher_driver.ts";
 import { ReplayWarnings } from "../services/jobs/replay_warnings.ts";
+import { TenantLimits } from "../dispatch/tenant_limits_driver.ts";
+import { patternOfTenantsQueue } from "../actors/tenant/lanes.ts";
 import { RemoteWorkers } from "../dispatch/workers/remote_workers_driver.ts";
 import { WaitCauses } from "../dispatch/wait_causes_driver.ts";
 import type { Claimant } from "../runtime/store/port.ts";
@@ -66,6 +68,7 @@ export interface NodeActors {
   readonly workers: RemoteWorkers;
   /** This node's permits of cluster-wide limits. */
   readonly permits: PermitsDriver;
+  readonly tenantLimits: TenantLimits;
 }
 
 /** A limiter's request that a node claims from it. */
@@ -100,12 +103,17 @@ export function hostActors(options: ActorsOptions): NodeActors {
     crowded: limitWarning(
       { clock, log },
       "limited-keys",
-      (queue) =>
-        `the limits of queue ${queue} count over ${
-          LIMITER_PARTS_MAX * LIMITER_KEYS_FAST_MAX
-        } keys at once, ` +
-        "which slows its starts; give perKey.rate a shorter period, or spread the keys over several queues",
+      crowdedWarning,
     ),
+  });
+  const tenantLimits = new TenantLimits({
+    clock,
+    system,
+    isAlone: nodes.isAlone,
+    onRead(name, isChanged) {
+      permits.keyLimitsRead(name, isChanged);
+      slots.freed(name);
+    },
   });
   slots.join(permits);
   slots.onFreed((lane) => system.capacityFreed(lane));
@@ -121,6 +129,7 @@ export function hostActors(options: ActorsOptions): NodeActors {
     self: claimant,
     slots: slots.forWorkers(),
     recount: async (lane) => {
+      if (tenantLimits.hasAny) await tenantLimits.know(slots.tenantsOf(lane));
       await Promise.all(slots.sharedOf(lane).map((name) => permits.recount(name)));
     },
   });
@@ -165,7 +174,7 @@ export function hostActors(options: ActorsOptions): NodeActors {
     afterEffects: () => dispatcher.publish(),
     admission: dispatcher,
   });
-  hostLimiters(host, { permits, workers });
+  hostLimiters(host, { permits, workers, tenantLimits });
   const waitCauses = new WaitCauses({
     nodes,
     owns: (id) => system.ownsShardOf(id),
@@ -184,17 +193,31 @@ export function hostActors(options: ActorsOptions): NodeActors {
     replayWarnings,
     workers,
     permits,
+    tenantLimits,
   };
+}
+
+function crowdedWarning(queue: string): string {
+  const count = LIMITER_PARTS_MAX * LIMITER_KEYS_FAST_MAX;
+  return patternOfTenantsQueue(queue) === undefined
+    ? `the limits of queue ${queue} count over ${count} keys at once, ` +
+      "which slows its starts; give perKey.rate a shorter period, or spread the keys over several queues"
+    : `the limits of over ${count} tenants count at once, which slows their starts; give their rates a shorter period`;
 }
 
 function hostLimiters(
   host: ActorHost,
-  { permits, workers }: Pick<NodeActors, "permits" | "workers">,
+  { permits, workers, tenantLimits }: Pick<NodeActors, "permits" | "workers" | "tenantLimits">,
 ): void {
   // Such a call may be lost: nodes claim periodically anyway.
   const { tell } = host.nodes.channel(
     "limiter/claim",
-    ({ queue, gates }: ClaimCall) => permits.called(laneOf(queue), gates),
+    ({ queue, gates }: ClaimCall) => {
+      permits.called(laneOf(queue), gates);
+      if (patternOfTenantsQueue(queue) === undefined) return;
+      // A call for a tenant whose limits aren't known can be answered only when it is repeated.
+      for (const key of gates) tenantLimits.need(laneOf(queue, key));
+    },
   );
   const receive: typeof limiterBehaviour.receive = (state, claim, context) =>
     limiterBehaviour.receive(state, { ...claim, lagMs: lagOf(host.commitMs) }, context);

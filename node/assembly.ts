@@ -181,6 +181,7 @@ export function assemble(options: AssemblyOptions): Assembly {
   const timedPauses: TimedPauses = applyQueues(queues, config, targets);
   const tenants = applyTenants({
     ...targets,
+    tenantLimits: actors.tenantLimits,
     queues,
     settings: config as NodeSettings,
     allows: (feature) => versions.allows(feature),

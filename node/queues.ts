@@ -149,7 +149,8 @@ export function applyQueueSettings(
   system.limitsChanged();
 }
 
-function sharedOf({ concurrency, rate }: RunLimits, alone: boolean): RunLimits {
+/** The part of these limits that limiters keep. */
+export function sharedOf({ concurrency, rate }: RunLimits, alone: boolean): RunLimits {
   return { concurrency: alone ? null : concurrency, rate };
 }
 

@@ -141,6 +141,7 @@ function basicServices(options: ServicesOptions): NodeServices {
     ownerOf: (id) => options.cluster?.cluster.ownerOf(system.shardOf(id)),
     jobs: services.jobs,
     slots: options.slots,
+    tenantLimits: options.tenantLimits,
     dispatcher: options.dispatcher,
     registry: options.workers.registry,
     dedicatedSandboxes: options.config.executors.dedicatedWorkers,

@@ -16,7 +16,7 @@ import type { InstanceId } from "../../runtime/ids.ts";
 import { LIMITER_KEYS_FAST_MAX } from "../../runtime/limits.ts";
 import { decodeLimiter, encodeLimiter, LIMITER_KIND } from "./codec.ts";
 import { handleClaim, isOver } from "./permit_claim.ts";
-import { limitsOfKey, sameLimits } from "./limits.ts";
+import { limitsOfKey, type RunLimits, sameLimits } from "./limits.ts";
 import type { LimiterEffect, LimiterMessage, LimiterReply, PermitGrant } from "./messages.ts";
 import { EMPTY_WINDOW } from "./rate_window.ts";
 import { inPresent, type LimiterState, type LimitState } from "./state.ts";
@@ -53,24 +53,24 @@ function claim(
   }
   const isNewer = version >= before.version;
   const { limits, keys } = isNewer ? message : before;
-  const sceneOf = (key: string) => ({
+  const sceneOf = (key: string, own: RunLimits | undefined) => ({
     boot,
     nowMs,
     lagMs,
-    limits: limitsOfKey({ perKey: limits, keys }, key),
+    limits: own ?? limitsOfKey({ perKey: limits, keys }, key),
     lives: isAlive,
   });
   // Unused keys would stay for ever, because keys come and go (limiter.LI2).
   const gates = new Map<string, LimitState>();
   for (const [key, gate] of before.gates) {
-    if (!isOver(gate, sceneOf(key))) gates.set(key, inPresent(gate, nowMs));
+    if (!isOver(gate, sceneOf(key, gate.limits))) gates.set(key, inPresent(gate, nowMs));
   }
   const grants: PermitGrant[] = [];
   const calls = new Map<InstanceId, string[]>();
   for (const one of message.gates) {
-    const step = handleClaim(gates.get(one.gate) ?? NEW_LIMIT, one, sceneOf(one.gate));
+    const step = handleClaim(gates.get(one.gate) ?? NEW_LIMIT, one, sceneOf(one.gate, one.limits));
     if (isEmpty(step.state)) gates.delete(one.gate);
-    else gates.set(one.gate, step.state);
+    else gates.set(one.gate, one.limits ? { ...step.state, limits: one.limits } : step.state);
     grants.push(step.grant);
     for (const other of step.calls) calls.set(other, [...calls.get(other) ?? [], one.gate]);
   }

@@ -17,8 +17,14 @@ export const LIMITER_KIND = "limiter";
 
 /** A holder in a head: instance, held, want, served, asked, heard. */
 type StoredHolder = readonly [InstanceId, number, number, number, number, number];
-/** A limit in a head: its key, holders, starts, even pace. */
-type StoredLimit = readonly [string, readonly StoredHolder[], readonly Starts[], number];
+/** A limit in a head: its key, holders, starts, even pace, own limits. */
+type StoredLimit = readonly [
+  string,
+  readonly StoredHolder[],
+  readonly Starts[],
+  number,
+  RunLimits?,
+];
 
 /** version · limits · limits of single keys · turns · limits by key */
 interface Head {
@@ -36,8 +42,12 @@ export function decodeLimiter({ id, head, body }: Snapshot): LimiterState {
     const { queue } = withFields(JSON.parse(body) as { readonly queue: string }, {
       queue: "string",
     });
-    const gates = g.map(([key, holders, starts, evenMs]) =>
-      [key, { holders: holders.map(holderOf), window: { starts, evenMs } }] as const
+    const gates = g.map(([key, holders, starts, evenMs, limits]) =>
+      [key, {
+        holders: holders.map(holderOf),
+        window: { starts, evenMs },
+        ...(limits && { limits }),
+      }] as const
     );
     return {
       queue,
@@ -57,12 +67,10 @@ export function encodeLimiter({ version, limits, keys, turns, gates }: LimiterSt
     l: limits,
     ...(keys && { k: keys }),
     t: [...turns],
-    g: [...gates].map(([key, { holders, window }]) => [
-      key,
-      holders.map(storedOf),
-      window.starts,
-      window.evenMs,
-    ]),
+    g: [...gates].map(([key, { holders, window, limits }]): StoredLimit => {
+      const stored = [key, holders.map(storedOf), window.starts, window.evenMs] as const;
+      return limits === undefined ? stored : [...stored, limits];
+    }),
   };
   return {
     head: JSON.stringify(head),

@@ -20,6 +20,8 @@ export interface PermitClaim {
   readonly aheadMs?: number;
   /** Granted starts that it does not need. */
   readonly unused: readonly Starts[];
+  /** Those of a tenant. They go before the message's, and count until a claim brings others. */
+  readonly limits?: RunLimits;
 }
 
 /** A limiter's message. */

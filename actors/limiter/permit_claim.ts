@@ -157,8 +157,11 @@ function permitsOf(
   // On a slow store a holder's turn is long, so it is told that others wait, and returns sooner what it doesn't use.
   const beginsToWait = lagMs > 0 && held === 0 && claim.want > 0 && !before?.want;
   const othersWait = lagMs > 0 && others.some((one) => one.held === 0 && wantOf(one, scene) > 0);
+  // Jobs that began before their tenant had a limit leave less for the others (limiter.LG1).
+  const isExcess = claim.limits !== undefined && claim.keep > (before?.held ?? 0) &&
+    taken + claim.keep > limit;
   const calls = others.filter((other) =>
-    (beginsToWait && other.held > 0) ||
+    ((beginsToWait || isExcess) && other.held > 0) ||
     (left > 0 && isShort(other)) ||
     (someoneShort && other.held > shareOf(other.boot)) ||
     (someoneShort && nowMs - other.heardMs > HOLDER_SILENT_MS)

@@ -24,6 +24,8 @@ export interface PermitHolder {
 export interface LimitState {
   readonly holders: readonly PermitHolder[];
   readonly window: RateWindow;
+  /** As in the last claim. */
+  readonly limits?: RunLimits;
 }
 
 /** The limit without times of a clock that was ahead: what happened then has happened by `nowMs` (limiter.LI3). */
@@ -35,6 +37,7 @@ export function inPresent(limit: LimitState, nowMs: number): LimitState {
   if (!hasWrongTime) return limit;
   const right = (atMs: number) => isWrong(atMs) ? nowMs : atMs;
   return {
+    ...limit,
     holders: holders.map((one) => ({
       ...one,
       servedMs: right(one.servedMs),

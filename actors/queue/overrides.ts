@@ -105,7 +105,7 @@ function limitFields(prefix: string, { concurrency, rate }: RunLimits): Field[] 
   ];
 }
 
-function rateText({ limit, perMs, burst }: Rate): string {
+export function rateText({ limit, perMs, burst }: Rate): string {
   const [per = `${perMs / 1_000} s`] = Object.entries(NAMED_SPANS).find(([, ms]) => ms === perMs) ??
     [];
   return `${limit} per ${per}${burst === undefined ? "" : ` with a burst of ${burst}`}`;

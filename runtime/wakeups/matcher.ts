@@ -25,6 +25,7 @@
  *   wakeups.L11. While a queue with a weight waits in the same pools, queues get their turns: a short one has extra turns
  *     only for its first `SHORT_QUEUE_MAX` actors since it was empty for a round, its other turns are as long as others',
  *     and an actor that comes back costs no turn.
+ *   wakeups.L12. A key gives its turn to the first of its rivals that isn't blocked, and for which a consumer waits.
  * Cost: O(the consumer's pools + log of queues, keys and lanes) for each actor; O(queues) under a limit of several.
  * Not here: the actors themselves, and their reads (ready_queues.ts).
  * @module
@@ -210,8 +211,9 @@ export class Matcher {
     const passed: LaneNode[] = [];
     let end: "expected" | undefined;
     while (open.left > 0 && passed.length < PASSES_MAX && end === undefined) {
-      const choice = this.#choose(open, waiting);
-      if (choice === undefined) break;
+      const next = this.#choose(open, waiting);
+      if (next === undefined) break;
+      const choice = (waiting && this.#rivalOf(next, open, waiting)) ?? next;
       const { lane, own, scope, pools } = choice;
       const { key, key: { queue, queue: { pool } } } = lane;
       if (lane.isUnread) {
@@ -248,6 +250,20 @@ export class Matcher {
     }
     const lane = all.length > pools.length ? winnerOf(all, own, scope) : own; // (wakeups.L8)
     return { lane, own, scope, pools: all };
+  }
+
+  /** (wakeups.L12) */
+  #rivalOf(choice: Choice, open: OpenDemand, waiting: WaitingDemands): Choice | undefined {
+    for (const name of waiting.consumers.rivalsOf?.(choice.lane.key.name) ?? NONE) {
+      for (const { keys, pool, isBlocked } of this.#queues.get(laneWithoutKey(name)) ?? NONE) {
+        const key = keys.get(name);
+        if (key === undefined || key.isBlocked || isBlocked) continue;
+        if (!open.pools.includes(pool.name) && !waiting.firstFor(pool.name)) continue;
+        const pools = choice.pools.includes(pool) ? choice.pools : [...choice.pools, pool];
+        return { own: choice.own, lane: bestLane(pools, key), scope: "key", pools };
+      }
+    }
+    return undefined;
   }
 
   /** Gives the chosen lane its turn (wakeups.L7). */

@@ -48,6 +48,8 @@ export interface Consumers {
   waitingFor(pool: string): Iterable<Demand>;
   /** Undefined: the lane has no limit, or no room under it. */
   limitOf(lane: string): LimitScope | undefined;
+  /** The keys of other queues that share a limit with this key, and get its room first, in their order; absent: none. */
+  rivalsOf?(key: string): readonly string[];
   /** Tells whether a `no-queue` of another pool holds for this one, too. */
   sharesLimits(pool: string): boolean;
 }

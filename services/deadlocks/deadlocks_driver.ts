@@ -15,8 +15,10 @@ import { laneOf } from "../../actors/job/codec.ts";
 import { hasList } from "../../actors/job/collect/list.ts";
 import { ownJob } from "../../actors/job/ownership.ts";
 import type { JobState } from "../../actors/job/state.ts";
+import { isTenantLane } from "../../actors/tenant/lanes.ts";
 import type { Dispatcher } from "../../dispatch/dispatcher_driver.ts";
 import type { Slots } from "../../dispatch/slots.ts";
+import type { TenantLimits } from "../../dispatch/tenant_limits_driver.ts";
 import { takes } from "../../dispatch/workers/protocol.ts";
 import type { WorkerRegistry } from "../../dispatch/workers/registry_driver.ts";
 import { fallBackTo } from "../../runtime/caught_bug.ts";
@@ -38,7 +40,11 @@ export interface DeadlocksOptions {
   readonly nodes: Nodes;
   readonly system: Pick<ActorSystem, "read">;
   readonly jobs: Pick<JobService, "get">;
-  readonly slots: Pick<Slots, "total" | "limitsOf" | "isDedicated" | "countsAttempts">;
+  readonly slots: Pick<
+    Slots,
+    "total" | "limitsOf" | "tenantsOf" | "isDedicated" | "countsAttempts"
+  >;
+  readonly tenantLimits: Pick<TenantLimits, "know">;
   /** The node that has the job's shard. Undefined: that isn't known, or this node is alone. */
   readonly ownerOf: (id: ActorId) => InstanceId | undefined;
   readonly dispatcher: Pick<Dispatcher, "hasHandler" | "isForWorkers">;
@@ -78,6 +84,7 @@ export class Deadlocks {
     awaited: readonly ActorId[],
     { counts }: { readonly counts: boolean },
   ): Promise<string | undefined> {
+    await this.#knowLimitsOf(job);
     const waiter = { id, attempt: job.running!.number, awaited, holds: this.#placesOf(job) };
     const entry = { waiter, untilMs: Infinity };
     if (counts) this.#waiters.set(id, entry);
@@ -131,7 +138,10 @@ export class Deadlocks {
     return {
       job: (id) => read.getOrInsertComputed(id, async () => ownJob(await system.read(id), {})),
       waiters: () => waiters,
-      roomsFor: async (id, job) => this.#roomsFor({ id, job }, await answers, await waiters),
+      roomsFor: async (id, job) => {
+        await this.#knowLimitsOf(job);
+        return this.#roomsFor({ id, job }, await answers, await waiters);
+      },
       async keyHolderOf(id) {
         const holder = (await jobs.get(id))?.waiting?.blockedBy;
         return holder === undefined ? undefined : actorId(holder);
@@ -165,10 +175,21 @@ export class Deadlocks {
     return [...limits, `node ${boot}`, ...sandbox];
   }
 
+  #knowLimitsOf({ spec: { queue, concurrencyKey } }: JobState): Promise<void> {
+    const { slots, tenantLimits } = this.#options;
+    return tenantLimits.know(slots.tenantsOf(laneOf(queue, concurrencyKey)));
+  }
+
   #limitsOf({ spec: { queue, concurrencyKey } }: JobState): Room[] {
     const [line, lane] = [laneOf(queue), laneOf(queue, concurrencyKey)];
     return this.#options.slots.limitsOf(lane).map(({ name, concurrency: size }) => {
-      const whose = name === line ? "queue" : name === lane ? "key" : "namespace";
+      const whose = name === line
+        ? "queue"
+        : name === lane
+        ? "key"
+        : isTenantLane(name)
+        ? "tenant"
+        : "namespace";
       return { name: `limit ${name}`, size, title: `the ${size} that its ${whose} allows` };
     });
   }

@@ -9,11 +9,12 @@ import { decodeJob, JOB_KIND, laneOfJob } from "../../actors/job/codec.ts";
 import { withBreaches } from "../../actors/job/deadlines/sla.ts";
 import { deferredEndOf } from "../../actors/job/failure/hold.ts";
 import type { JobState } from "../../actors/job/state.ts";
-import { limitsOfKey, ownLimits } from "../../actors/limiter/limits.ts";
+import { limitsOfKey, ownLimits, type Refusal } from "../../actors/limiter/limits.ts";
 import type { PlacedPause } from "../../actors/queue/named_pauses.ts";
 import type { TimedPause } from "../../actors/timed_pause/state.ts";
 import { namespaceOfPattern } from "../../actors/queue/pauses.ts";
-import type { WaitCause, WaitCauses } from "../../dispatch/wait_causes_driver.ts";
+import { rateText } from "../../actors/queue/overrides.ts";
+import type { ReachedTenant, WaitCause, WaitCauses } from "../../dispatch/wait_causes_driver.ts";
 import type { ActorId } from "../../runtime/ids.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
 import type { QueueSettingsCache } from "./queue_settings_cache.ts";
@@ -162,12 +163,20 @@ function reasonOf(cause: WaitCause, job: JobState, queues: QueueSettingsCache): 
     case "rate":
       return {
         reason: "rate-limit",
-        detail: cause.isUnanswered ? NO_PERMIT_YET : "the rate limit is reached",
+        detail: cause.isUnanswered
+          ? NO_PERMIT_YET
+          : cause.tenant
+          ? tenantDetail(cause.tenant, "rate")
+          : "the rate limit is reached",
       };
     case "concurrency":
       return {
         reason: "concurrency-limit",
-        detail: cause.isUnanswered ? NO_PERMIT_YET : concurrencyDetail(job, queues),
+        detail: cause.isUnanswered
+          ? NO_PERMIT_YET
+          : cause.tenant
+          ? tenantDetail(cause.tenant, "concurrency")
+          : concurrencyDetail(job, queues),
       };
     case "owner": {
       const detail = cause.silent.length === 0
@@ -204,6 +213,21 @@ function reasonOf(cause: WaitCause, job: JobState, queues: QueueSettingsCache): 
       return { reason: "kept-apart", detail };
     }
   }
+}
+
+function tenantDetail(
+  { pattern, key, limits: { concurrency, rate } }: ReachedTenant,
+  kind: Refusal,
+): string {
+  const namespace = namespaceOfPattern(pattern);
+  const where = namespace === undefined ? "all queues" : `the queues of namespace "${namespace}"`;
+  if (concurrency === 0) {
+    return `the stored limits of tenant "${key}" in ${where} can't be read: set or remove them`;
+  }
+  const most = kind === "rate" && rate !== null
+    ? `starts at most ${rateText(rate)}`
+    : `runs at most ${concurrency} ${concurrency === 1 ? "job" : "jobs"} at once`;
+  return `tenant "${key}" ${most} in ${where} together`;
 }
 
 function concurrencyDetail({ spec }: JobState, queues: QueueSettingsCache): string {

@@ -8,7 +8,7 @@ import type { Refusal } from "../limits.ts";
 export type LimitReached = "no-key" | "no-queue";
 
 /** `claiming`: a permit is missing, but the limiter will say in a moment whether there is one. */
-export type PermitAnswer = "held" | "claiming" | LimitReached;
+export type PermitAnswer = "held" | "claiming" | { readonly refusedBy: string };
 
 /** How many jobs of a queue, or of a key's lane, wait for a claim and go first. */
 export type JobsAhead = (name: string) => number;
@@ -16,10 +16,11 @@ export type JobsAhead = (name: string) => number;
 /** The permits of cluster-wide limits (dispatch.Q4). */
 export interface Admission {
   /**
-   * Takes a permit for one more attempt, if there is one. After a refusal, capacity is freed when there may be one.
+   * Takes a permit of each of these limits for one more attempt, or none. `names`: the widest first, and the job's lane
+   * last. After a refusal, capacity is freed when there may be a permit.
    * `waitersMax`: how many jobs may wait for the claims of one limit; absent: 1.
    */
-  admit(lane: string, ahead?: JobsAhead, waitersMax?: number): PermitAnswer;
+  admit(names: readonly string[], ahead?: JobsAhead, waitersMax?: number): PermitAnswer;
   /** After `claiming`: calls `then`, later, when the limiters of these lanes have answered or take too long. */
   afterClaims(lanes: readonly string[], then: () => void): void;
   /**

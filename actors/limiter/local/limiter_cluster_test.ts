@@ -62,7 +62,7 @@ class Worker {
 
   pump(): void {
     while (this.backlog > 0 && this.endedMs === Infinity && this.node.system.mayWork) {
-      if (this.permits.admit(this.lane) !== "held") return;
+      if (this.permits.admit([...new Set([LINE, this.lane])]) !== "held") return;
       this.backlog--;
       this.running++;
       this.starts.push(this.testCluster.clock.monotonicMs());

@@ -5,19 +5,22 @@
  * claimed from the limiters afterwards, with one claim at a time to each limiter for all its limits.
  *
  * A limit: idle (until `claimAtMs`) → due to claim → claiming → idle.
- * Invariants: limiter.PG1–limiter.PG3, limiter.HS1, limiter.HS2, and limiter.PB1. A job is admitted if its queue and
- * its key both allow it; otherwise neither is used. limiter.PB2. At most one claim of this node to a limiter is under
+ * Invariants: limiter.PG1–limiter.PG3, limiter.HS1, limiter.HS2, and limiter.PB1. A job is admitted if all of its
+ * limits allow it; otherwise none is used. limiter.PB2. At most one claim of this node to a limiter is under
  * way; each has a higher turn than those before.
  * limiter.PB3. Keys without permits and requests are dropped. Others are bounded by the jobs that run or
  * have a slot, except while a limiter is slow: beyond `PERMIT_GATES_MAX` limits, the queue then waits for it.
  * limiter.PB4. Returned permits are reported until the limiter has confirmed it.
  * limiter.PB5. A queue or key whose job was refused is reported when it has room, or a claim may bring some. Of one that
  * waits for its rate, only the time of its next start is kept.
- * limiter.PB6. On a slow store a job gets its key's permit, then its queue's, then its starts, and keeps what it has
- * meanwhile. Otherwise each node would hold a part of what a job needs, and return it before the rest has come. On a
- * fast store it claims all at once, and keeps only its key's permit while it lacks its queue's.
+ * limiter.PB6. On a slow store a job gets its permits from the narrowest limit to the widest (key, tenant, queue,
+ * namespace), then its starts, and keeps what it has meanwhile. Otherwise each node would hold a part of what a job
+ * needs, and return it before the rest has come. On a fast store it claims all at once, and when one is denied, keeps
+ * only those of narrower limits, for a moment.
  * limiter.PB7. The only node of a cluster keeps the unused permits of a key that has come back soon after it was dropped.
  * Those of other keys would only enlarge the limiter's commits.
+ * limiter.PB8. After a tenant's limits have changed, its permits are used again only when a claim with the new ones is
+ * answered.
  * Not here: messages to limiters, and timers (permits_driver.ts).
  * @module
  */
@@ -45,6 +48,8 @@ import {
   type QueueLimits,
   type Refusal,
   type RunLimits,
+  sameLimits,
+  UNLIMITED,
 } from "../limits.ts";
 import type { PermitClaim, PermitGrant } from "../messages.ts";
 
@@ -52,6 +57,8 @@ import type { PermitClaim, PermitGrant } from "../messages.ts";
 export interface SharedLimits extends QueueLimits {
   readonly queue: string;
   readonly version: number;
+  /** Present: its keys are tenants, whose limits go with each claim. Undefined: they aren't known. */
+  readonly ofKey?: (key: string) => RunLimits | undefined;
 }
 
 /** A claim to be sent. */
@@ -80,8 +87,14 @@ interface LocalLimit {
   readonly limiter: ActorId;
   /** The key; empty: the queue itself. */
   readonly key: string;
-  readonly permits: HeldPermits | null;
-  readonly starts: HeldStarts | null;
+  /** Of its latest settings. */
+  shared: SharedLimits;
+  /** Present: it is a tenant's. */
+  own?: RunLimits;
+  /** The claim under way has earlier limits (limiter.PB8). */
+  isOutdated?: boolean;
+  permits: HeldPermits | null;
+  starts: HeldStarts | null;
   claimAtMs: number;
   /** Its last claim had no answer: the limiter may still count returned permits as held. */
   unconfirmed: boolean;
@@ -132,7 +145,7 @@ export class LocalPermits {
 
   /** Sets a queue's limits; null: none. Held permits stay. */
   limit(line: string, limits: SharedLimits | null, nowMs: number): void {
-    if (limits !== null && hasAnyLimit(limits)) {
+    if (limits !== null && (limits.ofKey || hasAnyLimit(limits))) {
       this.#lines.set(line, limits);
       this.#keys.set(limits, keysByLimiter(limits));
     } else this.#lines.delete(line);
@@ -141,6 +154,15 @@ export class LocalPermits {
     }
     for (const gate of [...this.#limits.values()]) {
       if (gate.line !== line) continue;
+      if (limits !== null) gate.shared = limits;
+      if (gate.own !== undefined) {
+        this.#renew(
+          gate,
+          limits === null ? UNLIMITED : limits.ofKey?.(gate.key) ?? gate.own,
+          nowMs,
+        );
+        continue;
+      }
       const { concurrency = null, rate = null } = limitsOf(gate.key, limits) ?? {};
       const same = (concurrency === null) === (gate.permits === null) &&
         (rate === null) === (gate.starts === null);
@@ -150,36 +172,54 @@ export class LocalPermits {
     }
   }
 
-  /** Admits a job of this lane, if its limits allow it (limiter.PB1). */
-  admit(lane: string, nowMs: number, ahead = NONE_AHEAD, waitersMax = 1): PermitAnswer {
-    const line = laneWithoutKey(lane);
-    const limits = this.#lines.get(line);
-    if (limits === undefined) return "held";
+  /** `ofKey` has a new answer for this lane, which may be the same as before unless it `isChanged` (limiter.PB8). */
+  keyLimitsRead(lane: string, { isChanged, nowMs }: { isChanged: boolean; nowMs: number }): void {
+    if (isChanged) this.#nextStarts.delete(lane);
+    const [gate, own] = [this.#limits.get(lane), this.#limitsNamed(lane)];
+    if (own === undefined) return;
+    if (gate === undefined) {
+      if (this.taken(lane) > 0) this.recount(lane, nowMs);
+    } else if (isChanged || !sameLimits(gate.own!, own)) this.#renew(gate, own, nowMs);
+  }
+
+  has(name: string): boolean {
+    return this.#limits.has(name);
+  }
+
+  lanesIn(line: string): string[] {
+    return [...this.#limits.values()].filter((gate) => gate.line === line).map(({ name }) => name);
+  }
+
+  /** As in `Admission` (limiter.PB1). */
+  admit(all: readonly string[], nowMs: number, ahead = NONE_AHEAD, waitersMax = 1): PermitAnswer {
+    const names = all.filter((name) => this.#isLimited(name));
+    if (names.length === 0) return "held";
     this.#distrust(nowMs);
-    const names = (line === lane ? [line] : [line, lane]).filter((name) => this.#isLimited(name));
     // Nothing is claimed for a job that another limit is known to refuse.
     const reached = names.find((name) => this.#refusalBy(name, nowMs) !== null);
     let answer: PermitAnswer = "held";
-    const first = this.#gather(names, { limits, nowMs });
+    const first = this.#gather(names, nowMs);
     const only = reached ?? first;
     for (const name of only === undefined ? names : [only]) {
-      const refusal = name === line ? "no-queue" : "no-key";
+      const limits = this.#lines.get(laneWithoutKey(name))!;
       if (name !== reached && this.#isSurplus(name, { limits, nowMs })) {
+        const line = laneWithoutKey(all.at(-1)!);
         this.#surplus.add(line);
-        return "no-queue";
+        return { refusedBy: line };
       }
       const gate = name === reached ? this.#limits.get(name) : this.#limitOf(name, limits);
-      if (gate === undefined) return refusal;
+      if (gate === undefined) return { refusedBy: name };
       if (!this.#refuses(gate, { ahead: ahead(name), nowMs })) continue;
-      if (name !== lane && gate.permits?.isDenied) this.#keepKeyPermit(lane, nowMs);
+      if (gate.permits?.isDenied) this.#keepPermits(names.slice(names.indexOf(name) + 1), nowMs);
       if (name === reached || ahead(name) >= waitersMax || !this.#isClaiming(gate, nowMs)) {
-        return refusal;
+        return { refusedBy: name };
       }
       answer = "claiming";
     }
-    for (const gate of answer === "held" ? this.#limitsOfLane(lane) : []) {
-      gate.permits?.admitted(this.taken(gate.name) + 1);
-      gate.starts?.admitted(nowMs);
+    for (const name of answer === "held" ? names : []) {
+      const { permits, starts } = this.#limits.get(name)!;
+      permits?.admitted(this.taken(name) + 1);
+      starts?.admitted(nowMs);
     }
     return answer;
   }
@@ -257,8 +297,9 @@ export class LocalPermits {
     const limits = this.#lines.get(line);
     if (limits === undefined) return;
     for (const key of keys) {
-      const gate = this.#limitOf(key === "" ? line : `${line}/${key}`, limits);
-      this.#claimBy(gate, nowMs, nowMs);
+      const name = key === "" ? line : `${line}/${key}`;
+      if (!this.#limits.has(name) && limitsOf(key, limits) === undefined) continue;
+      this.#claimBy(this.#limitOf(name, limits), nowMs, nowMs);
     }
   }
 
@@ -303,6 +344,7 @@ export class LocalPermits {
       if (grant === undefined || this.#limits.get(gate.name) !== gate) continue;
       gate.permits?.granted(grant);
       gate.starts?.granted(grant, nowMs);
+      if (gate.isOutdated) this.#renew(gate, gate.own!, nowMs);
       if (this.#opens(gate, nowMs)) opened.push(gate.name);
       this.#check(gate, nowMs);
     }
@@ -362,16 +404,12 @@ export class LocalPermits {
   }
 
   /** Keeps the permits that a job under these limits has; returns the limit whose permit is next (limiter.PB6). */
-  #gather(
-    names: readonly string[],
-    { limits, nowMs }: { limits: SharedLimits; nowMs: number },
-  ): string | undefined {
+  #gather(names: readonly string[], nowMs: number): string | undefined {
     if (this.#lagsMs.size === 0) return undefined;
     const lagMs = Math.max(...names.map((name) => this.#lagOf(this.#limits.get(name))));
     if (lagMs <= 0) return undefined;
     for (const name of names.toReversed()) {
-      const key = name.slice(laneWithoutKey(name).length + 1);
-      if (limitsOf(key, limits)!.concurrency === null) continue;
+      if (this.#limitsNamed(name)!.concurrency === null) continue;
       const permits = this.#limits.get(name)?.permits;
       if (!permits?.room(this.taken(name))) return name;
       permits.keep(nowMs, lagMs);
@@ -380,9 +418,25 @@ export class LocalPermits {
   }
 
   /** (limiter.PB6) */
-  #keepKeyPermit(lane: string, nowMs: number): void {
-    const permits = this.#limits.get(lane)?.permits;
-    if (permits?.room(this.taken(lane))) permits.keep(nowMs, 0);
+  #keepPermits(names: readonly string[], nowMs: number): void {
+    for (const name of names) {
+      const permits = this.#limits.get(name)?.permits;
+      if (permits?.room(this.taken(name))) permits.keep(nowMs, 0);
+    }
+  }
+
+  /** Gives a tenant's limit these limits, and tells its limiter, also of permits that it no longer needs (limiter.PB8). */
+  #renew(gate: LocalLimit, own: RunLimits, nowMs: number): void {
+    const { concurrency, rate } = gate.own = own;
+    gate.permits = concurrency === null
+      ? null
+      : gate.permits ?? new HeldPermits(FIRST_WISH.key, () => false);
+    gate.starts = rate === null ? null : gate.starts ?? new HeldStarts(rate);
+    gate.permits?.suspend();
+    gate.starts?.suspend();
+    gate.starts?.reset(rate!);
+    gate.isOutdated = gate.isAsking;
+    this.#claimBy(gate, nowMs, nowMs);
   }
 
   #lagOf(gate: LocalLimit | undefined): number {
@@ -390,9 +444,12 @@ export class LocalPermits {
   }
 
   #isLimited(name: string): boolean {
+    return isLimited(this.#limitsNamed(name) ?? UNLIMITED);
+  }
+
+  #limitsNamed(name: string): RunLimits | undefined {
     const line = laneWithoutKey(name);
-    const limits = this.#lines.get(line);
-    return limits !== undefined && isLimited(limitsOf(name.slice(line.length + 1), limits)!);
+    return limitsOf(name.slice(line.length + 1), this.#lines.get(line) ?? null);
   }
 
   #roomOf({ name, permits, starts }: LocalLimit, nowMs: number): number {
@@ -472,7 +529,7 @@ export class LocalPermits {
   }
 
   #claim(limiter: ActorId, gates: readonly LocalLimit[], nowMs: number): Claim {
-    const limits = this.#lines.get(gates[0]!.line)!;
+    const limits = gates[0]!.shared;
     const { concurrency, rate } = gates[0]!.key === "" ? limits : limits.perKey;
     const keys = this.#keys.get(limits)?.get(limiter);
     this.#asking.set(limiter, { gates, sinceMs: nowMs });
@@ -486,12 +543,14 @@ export class LocalPermits {
       gates: gates.map((gate) => {
         gate.claimAtMs = Infinity;
         gate.isAsking = true;
+        if (gate.own) gate.isOutdated = false;
         this.#due.delete(gate);
         const now = { taken: this.taken(gate.name), nowMs };
         return {
           gate: gate.key,
           ...gate.permits?.claim(now) ?? { keep: 0, want: 0 },
           ...gate.starts?.claim(nowMs) ?? { starts: 0, unused: [] },
+          ...(gate.own && { limits: gate.own }),
         };
       }),
     };
@@ -505,12 +564,15 @@ export class LocalPermits {
     const isQueue = line === name;
     const isBack = this.#dropped.now.has(name) || this.#dropped.before.has(name);
     const key = isQueue ? "" : name.slice(line.length + 1);
-    const { concurrency, rate } = limitsOf(key, limits)!;
+    const own = limitsOf(key, limits)!;
+    const { concurrency, rate } = own;
     const gate: LocalLimit = {
       name,
       line,
       limiter: limiterId(limits.queue, isQueue ? null : key),
       key,
+      shared: limits,
+      ...(limits.ofKey && { own }),
       permits: concurrency === null ? null : new HeldPermits(
         isQueue ? FIRST_WISH.queue : FIRST_WISH.key,
         isBack ? this.options.isOnlyNode : () => false,
@@ -565,7 +627,7 @@ export class LocalPermits {
 
 function limitsOf(key: string, limits: SharedLimits | null): RunLimits | undefined {
   if (limits === null) return undefined;
-  return key === "" ? limits : limitsOfKey(limits, key);
+  return key === "" ? limits : limits.ofKey ? limits.ofKey(key) : limitsOfKey(limits, key);
 }
 
 function keysByLimiter({ queue, keys = {} }: SharedLimits): ReadonlyMap<ActorId, KeyLimits> {

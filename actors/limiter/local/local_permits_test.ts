@@ -30,7 +30,8 @@ function setup(limits: Partial<SharedLimits>, options: Partial<LocalPermitsOptio
   const shared = { queue: "q", version: 1, ...UNLIMITED, perKey: UNLIMITED, ...limits };
   permits.limit(LINE, shared, clock.nowMs);
   const admit = (lane = LINE) => {
-    const room = permits.admit(lane, clock.nowMs);
+    const room = permits.admit([...new Set([LINE, lane])], clock.nowMs);
+    if (typeof room === "object") return room.refusedBy === LINE ? "no-queue" : "no-key";
     if (room === "held") {
       for (const name of new Set([LINE, lane])) taken.set(name, (taken.get(name) ?? 0) + 1);
     }

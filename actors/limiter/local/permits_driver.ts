@@ -53,6 +53,7 @@ export interface PermitsOptions extends LocalPermitsOptions {
 export class PermitsDriver implements Admission {
   readonly #options: PermitsOptions;
   readonly #permits: LocalPermits;
+  /** The queues that have limits. Tenants need the timer only while they have jobs. */
   readonly #lines = new Set<string>();
   /** Jobs that wait for the answers to claims. */
   readonly #waiting: { readonly lanes: readonly string[]; readonly resume: () => void }[] = [];
@@ -71,14 +72,30 @@ export class PermitsDriver implements Admission {
   /** Sets a queue's limits; null: none. */
   limit(line: string, limits: SharedLimits | null): void {
     this.#permits.limit(line, limits, this.#nowMs);
-    if (this.#permits.isShared(line)) this.#lines.add(line);
+    if (this.#permits.isShared(line) && !limits?.ofKey) this.#lines.add(line);
     else this.#lines.delete(line);
     if (this.#lines.size > 0 && this.#review === null) this.#reviewLater();
     this.#flushSoon();
   }
 
-  admit(lane: string, ahead?: JobsAhead, waitersMax?: number): PermitAnswer {
-    const room = this.#permits.admit(lane, this.#nowMs, ahead, waitersMax);
+  /** As in `LocalPermits`. */
+  keyLimitsRead(lane: string, isChanged: boolean): void {
+    this.#permits.keyLimitsRead(lane, { isChanged, nowMs: this.#nowMs });
+    this.#flushSoon();
+  }
+
+  /** Tells whether this node holds or wants something of the limit of this queue or lane. */
+  has(name: string): boolean {
+    return this.#permits.has(name);
+  }
+
+  /** The lanes of this queue for which that is true. */
+  lanesIn(line: string): string[] {
+    return this.#permits.lanesIn(line);
+  }
+
+  admit(names: readonly string[], ahead?: JobsAhead, waitersMax?: number): PermitAnswer {
+    const room = this.#permits.admit(names, this.#nowMs, ahead, waitersMax);
     if (room !== "held") this.#flushSoon();
     return room;
   }
@@ -131,6 +148,13 @@ export class PermitsDriver implements Admission {
   async recount(lane: string): Promise<void> {
     this.#permits.recount(lane, this.#nowMs);
     this.#flushSoon();
+    await this.confirmed(lane);
+  }
+
+  /** Resolves when the limiters of this lane have answered every claim that is due. */
+  async confirmed(lane: string): Promise<void> {
+    if (this.#permits.isConfirmed(lane)) return;
+    await new Promise<void>((resume) => this.afterClaims([lane], resume));
     while (!this.#permits.isConfirmed(lane)) await delay(PERMIT_REVIEW_MS, this.#options);
   }
 
@@ -165,6 +189,12 @@ export class PermitsDriver implements Admission {
       else job.resume();
     }
     this.#setWake();
+    if (this.#review === null && this.#needsReview) this.#reviewLater();
+  }
+
+  /** (limiter.PD2) */
+  get #needsReview(): boolean {
+    return this.#lines.size > 0 || this.#permits.size > 0 || this.#permits.wakeAtMs < Infinity;
   }
 
   async #send(claim: Claim): Promise<void> {
@@ -236,7 +266,6 @@ export class PermitsDriver implements Admission {
       const opened = this.#permits.review(this.#nowMs, { trusted: this.#options.trusted() });
       for (const name of opened) this.#options.capacityFreed(name);
       this.#flush();
-      if (this.#lines.size > 0 || this.#permits.size > 0) this.#reviewLater();
     });
   }
 

@@ -50,7 +50,7 @@ class Node {
   /** Starts what may start, as a pump does. */
   pump(): void {
     while (this.trusted && this.backlog > 0) {
-      if (this.permits.admit(LINE, this.world.nowMs) !== "held") return;
+      if (this.permits.admit([LINE], this.world.nowMs) !== "held") return;
       this.running++;
       this.backlog--;
     }
