@@ -84,7 +84,19 @@ Deno.test("a node with more than its share is called, and gets its share", () =>
   assert.equal(tell("a", { keep: 5, want: 20 })?.held, 5);
   assert.deepEqual(called(), ["b"], "there is something for it now");
   assert.equal(held("b", { want: 20 }), 5);
-  assert.equal(tell("b", { keep: 5, want: 5 })?.share, null, "nobody is short");
+  assert.equal(tell("b", { keep: 5, want: 20 })?.share, null, "nobody is short");
+});
+
+Deno.test("a node that has enough permits is told while another lacks some (limiter.LG5)", () => {
+  const { held, tell, called } = setup();
+  assert.equal(tell("a", { want: 5 })?.share, null);
+  assert.equal(held("b", { want: 20 }), 5);
+  assert.deepEqual(called(), ["a"]);
+  assert.equal(tell("a", { keep: 5, want: 5 })?.share, 5);
+  held("b", { keep: 5, want: 20 });
+  assert.deepEqual(called(), [], "it is called only once");
+  held("b", { keep: 5, want: 5 });
+  assert.equal(tell("a", { keep: 5, want: 5 })?.share, null);
 });
 
 Deno.test("a node that has ended loses its permits once it has sent nothing for a while (limiter.LG2)", () => {

@@ -10,6 +10,7 @@
  * permits are never given to another before that node reported that it keeps fewer, or has ended: its session lapsed,
  * and it has sent nothing for a while. limiter.LG3. A request counts until its node changes it, or sends nothing for
  * `WANT_KEPT_MS`. limiter.LG4. When starts are returned, the nodes that have lately claimed some are called.
+ * limiter.LG5. While one node wants more permits than it has, those that have enough are told so.
  * @module
  */
 import type { InstanceId } from "../../runtime/ids.ts";
@@ -160,7 +161,12 @@ function permitsOf(
   // Jobs that began before their tenant had a limit leave less for the others (limiter.LG1).
   const isExcess = claim.limits !== undefined && claim.keep > (before?.held ?? 0) &&
     taken + claim.keep > limit;
+  // A node that wants no more keeps unused permits for seconds, unless it knows that others do (limiter.LG5).
+  const lacksSome = (one: PermitHolder) => wantOf(one, scene) > one.held;
+  const beginsToLack = claim.want > held && !(before && lacksSome(before));
+  const hasEnough = held > 0 && claim.want <= held && others.some(lacksSome);
   const calls = others.filter((other) =>
+    (beginsToLack && other.held > 0 && !lacksSome(other)) ||
     ((beginsToWait || isExcess) && other.held > 0) ||
     (left > 0 && isShort(other)) ||
     (someoneShort && other.held > shareOf(other.boot)) ||
@@ -168,7 +174,7 @@ function permitsOf(
   );
   // Permits beyond the limit are not reused, because others got them meanwhile (limiter.LG1).
   const most = taken + claim.keep > limit ? Math.max(0, limit - taken) : Infinity;
-  const bound = othersShort || othersWait ? Math.min(share, most) : most;
+  const bound = othersShort || othersWait || hasEnough ? Math.min(share, most) : most;
   return {
     held,
     share: bound === Infinity ? null : bound,
