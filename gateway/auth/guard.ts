@@ -10,6 +10,7 @@
  * @module
  */
 import type { Clock } from "../../runtime/clock.ts";
+import type { Connection } from "../http/connection.ts";
 import { Problem } from "../http/problem.ts";
 import type { RateExceeded, RateLimiter } from "../../services/rates/rate_limiter_driver.ts";
 import {
@@ -83,6 +84,7 @@ export class Guard {
   authorize(
     headers: Headers,
     access: AccessRequirement,
+    connection?: Connection,
   ): Caller | DeniedCaller | Promise<Caller | DeniedCaller> {
     if (access === "open") return this.#callerOf(ANONYMOUS_NO_ACCESS);
     if (this.#security === undefined || this.#security.keys.asked === false) {
@@ -90,8 +92,8 @@ export class Guard {
     }
     const principal = this.#identify(headers, access, this.#security);
     return principal instanceof Promise
-      ? principal.then((known) => this.#charge(known, access))
-      : this.#charge(principal, access);
+      ? principal.then((known) => this.#charge(known, access, connection))
+      : this.#charge(principal, access, connection);
   }
 
   #identify(
@@ -119,6 +121,7 @@ export class Guard {
   #charge(
     known: Principal | Problem,
     access: AccessRequirement,
+    connection: Connection | undefined,
   ): Caller | DeniedCaller | Promise<Caller | DeniedCaller> {
     if (known instanceof Problem) return new DeniedCaller(known, null);
     const decide = (limited: Problem | null) => {
@@ -128,6 +131,7 @@ export class Guard {
       const hasReserves = typeof access === "object" && access.hasReserves;
       return hasReserves ? this.#callerOverRate(known, limited) : new DeniedCaller(limited, known);
     };
+    if (connection?.isRepeated) return decide(null);
     const own = typeof access === "object" && known.rate !== null ? access.ownBucket : undefined;
     const limited = this.#limit(own ? { name: bucketOf(known, own.name), rate: own.rate } : known);
     return limited instanceof Promise ? limited.then(decide) : decide(limited);

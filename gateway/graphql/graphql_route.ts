@@ -84,7 +84,8 @@ export function graphqlRoute({ clock, unexpected, dispatch, valueBytesMax }: Gra
       const connection = context.env as Connection | undefined;
       const document = { query, variables, operationName };
       return await engine(document, raw, {
-        dispatch: (ask) => dispatch(ask, connection),
+        dispatch: (ask, { isRepeated }) =>
+          dispatch(ask, isRepeated ? { ...connection, isRepeated } : connection),
         claim: memory.answer,
         pacer,
       });

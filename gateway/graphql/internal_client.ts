@@ -5,7 +5,8 @@
  * hold, and writes are written down, as if each had been sent by itself. graphql.K2. At most {@link
  * CONCURRENT_REQUESTS_MAX} asks of one document are under way. graphql.K3. A document keeps at most
  * `GRAPHQL_READ_BYTES_MAX` of what it has read; once that is reached, its other fields ask nothing. graphql.K4. What it
- * keeps counts towards the memory budget. A read for which there is no room is dropped, waits, and is done again.
+ * keeps counts towards the memory budget. A read for which there is no room is dropped, waits, and is done again,
+ * but counts once towards the rate.
  * @module
  */
 import { parseExact } from "../../runtime/json/numbers.ts";
@@ -25,7 +26,10 @@ const CONCURRENT_REQUESTS_MAX = 4;
 const VALUE_BYTES = 32;
 
 /** Answers a request as if it had come over the caller's connection. */
-export type Dispatch = (request: Request) => Response | Promise<Response>;
+export type Dispatch = (
+  request: Request,
+  how: { readonly isRepeated: boolean },
+) => Response | Promise<Response>;
 
 /** What a document is executed with. */
 export interface DocumentMeans {
@@ -106,7 +110,7 @@ export class InternalClient {
     { orNull, reserved }: { readonly orNull: boolean; readonly reserved: number },
   ): Promise<string | number | null> {
     this.#checkReadBytes();
-    const response = await this.#send(ask);
+    const response = await this.#send(ask, { isRepeated: reserved > 0 });
     const text = await response.text();
     if (this.#hasEnded || response.status === 404 && orNull) return null;
     if (!response.ok) throw refused(text);
@@ -142,7 +146,10 @@ export class InternalClient {
     this.#underWay++;
   }
 
-  async #send({ method, path, body, idempotencyKey }: RestRequest): Promise<Response> {
+  async #send(
+    { method, path, body, idempotencyKey }: RestRequest,
+    how = { isRepeated: false },
+  ): Promise<Response> {
     const { pacer } = this.means;
     const bytesMax = GATEWAY_LIMITS.bulkBytesMax;
     await pacer.pause();
@@ -163,6 +170,7 @@ export class InternalClient {
         },
         body: text,
       }),
+      how,
     );
   }
 }

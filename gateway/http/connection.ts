@@ -7,6 +7,8 @@ import type { Context } from "../../deps.ts";
 /** What the platform knows of a request beside itself. */
 export interface Connection {
   readonly remoteAddr?: Deno.Addr;
+  /** The node itself repeats the request, which has counted towards its key's rate already. */
+  readonly isRepeated?: boolean;
 }
 
 /** The address at the other end of a request's connection. */

@@ -118,7 +118,7 @@ function handler(route: Route, options: MountOptions): (context: Context) => Pro
   return async (context) => {
     routed?.(route.method, route.path);
     const { raw } = context.req;
-    const checked = guard.authorize(raw.headers, admitting.access);
+    const checked = guard.authorize(raw.headers, admitting.access, context.env);
     const caller = checked instanceof Promise ? await checked : checked; // (auth.U2)
     if (caller instanceof DeniedCaller) return conclude(caller.problem, { context, caller });
     const misplaced = misplacedFieldsOf(route, raw.url);

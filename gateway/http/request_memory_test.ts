@@ -5,13 +5,14 @@ import { VirtualClock } from "../../runtime/testing/virtual_clock.ts";
 import { ANONYMOUS_FULL_ACCESS } from "../../services/access/permissions.ts";
 import { hashOfKey, KeyRing } from "../../services/keys/key_ring.ts";
 import { RateLimiter } from "../../services/rates/rate_limiter_driver.ts";
+import type { RequestRate } from "../../services/rates/token_bucket.ts";
 import { GATEWAY_LIMITS, JOB_STREAMS_MAX, MEMORY_WAIT_MS } from "../limits.ts";
 import { flushPromises, read, setup, type TestRequest } from "../testing/setup.ts";
 
 const LARGE = { name: "mail", payload: "x".repeat(250_000) };
 
 /** A gateway with the keys `red` and `blue`, of which one has room for four large jobs. */
-function withBudget() {
+function withBudget(rate: RequestRate | null = null) {
   const clock = new VirtualClock();
   const memory = new MemoryBudget(clock, 2_000_000);
   const keys = new KeyRing(["red", "blue"].map((name) => ({
@@ -20,7 +21,7 @@ function withBudget() {
     scopes: [...ANONYMOUS_FULL_ACCESS.scopes],
     namespaces: null,
     expiresMs: null,
-    rate: null,
+    rate,
   })));
   const security = { keys, limiter: new RateLimiter({ clock }) };
   const under = setup({ clock, memory, security });
@@ -112,6 +113,22 @@ Deno.test("a GraphQL document's reads wait for room, and its own asks never wait
   other.release();
   assert.ok((await answered.answer).text.includes(LARGE.payload));
   assert.equal(held(), 0);
+});
+
+Deno.test("a GraphQL read that has waited for room counts once towards the rate (graphql.K4)", async () => {
+  const { memory, as, status, pass } = withBudget({ requests: 3, perMs: 3_600_000, burst: 3 });
+  await status("blue", "POST /job", { body: { ...LARGE, id: "one" } });
+  const other = memory.claim("red", "documents");
+  other.force(1_000_000);
+  const body = { query: '{ job(id: "one") { payload } }' };
+  const answer = as("red", "POST /graphql", { body }).then(read);
+  let isAnswered = false;
+  void answer.then(() => isAnswered = true);
+  while (memory.waiting === 0 && !isAnswered) await pass(1);
+  other.release();
+  assert.ok((await answer).text.includes(LARGE.payload));
+  const next = () => status("red", "GET /job/none");
+  assert.deepEqual([await next(), await next()], [404, 429]);
 });
 
 Deno.test("GraphQL lists are answered, however many come at once (graphql.K4)", async () => {
