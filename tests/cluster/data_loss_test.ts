@@ -112,7 +112,10 @@ Deno.test("a Redis that starts from the snapshot of a replicated one has no repl
   {
     await using _replica = await replicaOf(primary);
     await open(primary.url);
-    assert.equal(await primary.send("SAVE"), "+OK");
+    // The process that has sent the replica its data may not have ended yet.
+    await eventually(async () => await primary.send("SAVE") === "+OK" || undefined, {
+      what: "a snapshot",
+    });
   }
   await primary.kill();
   await primary.restart();
