@@ -231,6 +231,9 @@ async function submitDrawnJobs({ ask, send }: Node, seed: number): Promise<void>
     await send("POST /job", jobOf({ ...other, ...variants[at] }, "pair"));
   }
   for (const name in RUNS) await ask("POST /job", { name, ...FAR });
+  // So many signals lie in pages.
+  const { id } = await ask<Job>("POST /job", { name: "waits", ...FAR });
+  for (let body = 0; body < 20; body++) await ask(`POST /job/${id}/signal/unread`, body);
 }
 
 /** The jobs of an ordinary flow stay for three days. */
