@@ -84,8 +84,7 @@ function joined(text: string, parts: readonly Page[]): NonNullable<Pages["conten
 
 /** Signals are compared by identity: equal ones can come twice (job.C4). */
 export function split<Entry>(list: readonly Entry[], entries: readonly Entry[]): Split<Entry> {
-  const known = new Set(entries);
-  const first = list.findIndex((entry) => known.has(entry));
+  const first = firstAmong(list, entries);
   if (first < 0) return { front: [], paged: [], rear: list, layout: [0, entries.length, ""] };
   const skipped = entries.indexOf(list[first]!);
   let [end, gone] = [first, 0n];
@@ -99,6 +98,13 @@ export function split<Entry>(list: readonly Entry[], entries: readonly Entry[]):
     rear: list.slice(end),
     layout: [first, skipped, gone === 0n ? "" : gone.toString(16)],
   };
+}
+
+/** The index of the list's first entry that is among `entries`, or -1. Mostly it is 0, which needs no set. */
+function firstAmong<Entry>(list: readonly Entry[], entries: readonly Entry[]): number {
+  if (entries.includes(list[0]!)) return 0;
+  const known = new Set(entries);
+  return list.findIndex((entry) => known.has(entry));
 }
 
 function merged<Entry>(
