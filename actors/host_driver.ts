@@ -19,6 +19,7 @@ import {
   type KindAdmission,
   WorkAdmission,
 } from "../runtime/wakeups/admission_by_kind.ts";
+import type { SpareCache } from "../runtime/memory/spare_cache_driver.ts";
 import { readsOfWholeLists } from "./job/collect/whole_lists_driver.ts";
 import { withWholeMailboxes } from "./job/waits/whole_mailboxes_driver.ts";
 import { JobEvents } from "./job/events.ts";
@@ -39,6 +40,8 @@ export interface HostedKind<State, Message, Reply, Effect> {
 export interface ActorHostOptions extends Omit<SystemOptions, "admission" | "roundTripMs"> {
   readonly log: Log;
   readonly nodes: Nodes;
+  /** For the pages of long mailboxes. */
+  readonly cache: SpareCache;
   /** For the simulator: returns what is registered in place of a kind. */
   readonly intercept?: <State, Message, Reply, Effect>(
     kind: HostedKind<State, Message, Reply, Effect>,
@@ -68,7 +71,7 @@ export class ActorHost {
     this.store = options.store;
     this.nodes = options.nodes;
     this.#commits = new CommitTimer(options.store, options.clock);
-    const store = withWholeMailboxes(this.#commits.store);
+    const store = withWholeMailboxes(this.#commits.store, options.cache);
     this.system = new NodeSystem({
       ...options,
       store: { ...store, ...readsOfWholeLists(store) },

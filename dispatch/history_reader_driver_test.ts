@@ -5,10 +5,11 @@ import { NO_WAITS, summaryOf } from "../actors/job/waits/state.ts";
 import { Fault } from "../runtime/fault.ts";
 import { JOURNAL_LINES_MAX } from "../runtime/limits.ts";
 import { MemoryBudget } from "../runtime/memory/budget.ts";
+import { IDLE_MS, SpareCache } from "../runtime/memory/spare_cache_driver.ts";
 import type { JournalLine, JournalQuery } from "../runtime/store/port.ts";
 import { VirtualClock } from "../runtime/testing/virtual_clock.ts";
 import type { DecodedLine } from "./history.ts";
-import { HistoryCache, IDLE_MS } from "./history_cache_driver.ts";
+import { historyCacheIn } from "./history_cache_driver.ts";
 import { HistoryReader, type HistorySource } from "./history_reader_driver.ts";
 
 const MIB = 2 ** 20;
@@ -27,7 +28,7 @@ function setup(budgetBytes = 64 * MIB) {
     store.linesRead += piece.length;
     return piece;
   };
-  const reader = new HistoryReader({ journal }, new HistoryCache(clock, memory));
+  const reader = new HistoryReader({ journal }, historyCacheIn(new SpareCache(clock, memory)));
   let [atMs, attempts] = [0, 0];
   const append = (chars = 1) => {
     const text = encodeStep({ name: "s", result: `"${"x".repeat(chars)}"`, atMs: ++atMs });
@@ -89,7 +90,7 @@ Deno.test("a journal that has lost its first line is read as it is (dispatch.HC1
   assert.equal(memory.cachedBytes, 0);
 });
 
-Deno.test("the least recently used history makes room for others, and all do for claims (dispatch.HC2, runtime.MB5)", async () => {
+Deno.test("the least recently used history makes room for others, and all do for claims (runtime.SP1, runtime.MB5)", async () => {
   const { memory, append, attemptOf, read, costOf } = setup(MIB);
   for (let at = 0; at < 10; at++) append(10_000);
   const costs = [];
@@ -102,7 +103,7 @@ Deno.test("the least recently used history makes room for others, and all do for
   assert.equal(memory.cachedBytes, 0);
 });
 
-Deno.test("a history that nobody reads leaves, and no timer stays (dispatch.HC2)", async () => {
+Deno.test("a history that nobody reads leaves, and no timer stays (runtime.SP1)", async () => {
   const { clock, memory, append, attemptOf, read } = setup();
   append();
   await read(attemptOf("idle"));

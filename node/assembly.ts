@@ -11,7 +11,7 @@ import type { Quotas } from "../actors/job/quota/quotas_driver.ts";
 import type { JobTemplate, RetryPolicy } from "../actors/job/spec.ts";
 import { requiresAuthentication } from "../config/relations.ts";
 import type { Config } from "../config/schema.ts";
-import { HistoryCache } from "../dispatch/history_cache_driver.ts";
+import { historyCacheIn } from "../dispatch/history_cache_driver.ts";
 import { HistoryGate } from "../dispatch/history_gate_driver.ts";
 import type { Slots } from "../dispatch/slots.ts";
 import type { GatewayOptions } from "../gateway/options.ts";
@@ -20,6 +20,7 @@ import { Nodes } from "../runtime/cluster/nodes_driver.ts";
 import { parseDuration } from "../runtime/duration.ts";
 import type { ActorId, InstanceId, NodeName } from "../runtime/ids.ts";
 import type { MemoryBudget } from "../runtime/memory/budget.ts";
+import { SpareCache } from "../runtime/memory/spare_cache_driver.ts";
 import type { Store } from "../runtime/store/port.ts";
 import type { NodeSystem, SystemOptions } from "../runtime/system/node_system.ts";
 import type { Log } from "../runtime/telemetry/log.ts";
@@ -103,8 +104,10 @@ export function assemble(options: AssemblyOptions): Assembly {
   const nodes = cluster?.nodes ?? new Nodes(boot);
   const versions = cluster?.versions ?? OPEN_GATE;
   const claimant = { node: config.node.id as NodeName, boot };
+  const cache = new SpareCache(clock, options.memory);
   const host: ActorHost = new ActorHost({
     ...options,
+    cache,
     nodes,
     claimant,
     chance: Math.random,
@@ -148,7 +151,7 @@ export function assemble(options: AssemblyOptions): Assembly {
     report: alerts.report,
     failsOnMismatch: options.failsOnMismatch ?? false,
     histories: new HistoryGate(options.memory, (lane) => system.capacityFreed(lane)),
-    historyCache: new HistoryCache(clock, options.memory),
+    historyCache: historyCacheIn(cache),
     traceDispatch: traces?.dispatch.bind(traces),
     isOrdered: (queue) => queues.isOrdered(queue),
     currentJobOf: (job): JobTemplate => declarations.currentJobOf(job),

@@ -8,13 +8,14 @@ import { VALUE_BYTES_MAX } from "../../actors/job/value_limit.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { Nodes } from "../../runtime/cluster/nodes_driver.ts";
 import { MemoryBudget } from "../../runtime/memory/budget.ts";
+import { SpareCache } from "../../runtime/memory/spare_cache_driver.ts";
 import { MemoryStore } from "../../runtime/store/memory.ts";
 import { NodeSystem } from "../../runtime/system/node_system.ts";
 import { VirtualClock } from "../../runtime/testing/virtual_clock.ts";
 import { PLAIN_SYSTEM } from "../../runtime/testing/wiring.ts";
 import { AdmissionByKind } from "../../runtime/wakeups/admission_by_kind.ts";
 import { Attempts, type AttemptsOptions } from "../attempts_driver.ts";
-import { HistoryCache } from "../history_cache_driver.ts";
+import { historyCacheIn } from "../history_cache_driver.ts";
 import { HistoryGate } from "../history_gate_driver.ts";
 import { Slots } from "../slots.ts";
 import { RemoteWorkers } from "../workers/remote_workers_driver.ts";
@@ -28,7 +29,7 @@ export function plainAttemptOptions(clock: Clock) {
     quotas: NO_QUOTAS,
     coolDown: () => Promise.resolve(),
     histories: new HistoryGate(memory, () => {}),
-    historyCache: new HistoryCache(clock, memory),
+    historyCache: historyCacheIn(new SpareCache(clock, memory)),
     replayWarnings: { note: () => {} },
   } satisfies Partial<AttemptsOptions>;
 }

@@ -22,7 +22,8 @@ export function memoryMetrics(memory: MemoryBudget): Metric[] {
     {
       kind: "gauge",
       name: "orrery_memory_cached_bytes",
-      help: "The stored steps that the node keeps in the free part of its memory budget.",
+      help:
+        "The stored steps and signals that the node keeps in the free part of its memory budget.",
       read: () => [{ labels: {}, value: memory.cachedBytes }],
     },
     {

@@ -62,6 +62,8 @@ import { HANDLERS } from "./scripts.ts";
 import { wireOf } from "./wire.ts";
 import { PLAIN_SUBMISSIONS } from "../../services/testing/wiring.ts";
 import { PLAIN_SYSTEM } from "../../runtime/testing/wiring.ts";
+import { MemoryBudget } from "../../runtime/memory/budget.ts";
+import { SpareCache } from "../../runtime/memory/spare_cache_driver.ts";
 import { plainAttemptOptions } from "../../dispatch/testing/wiring.ts";
 import { NamedPauses } from "../../actors/queue/named_pauses.ts";
 import { PLAIN_SETTINGS } from "../../actors/job/testing/wiring.ts";
@@ -153,6 +155,7 @@ export class SimProcess {
     const host = new ActorHost({
       ...PLAIN_SYSTEM,
       clock,
+      cache: new SpareCache(clock, new MemoryBudget(clock, Infinity)),
       checkedClock: clock,
       afterInput: (act) => clock.after(0, act),
       store: mutation?.wire?.(wire) ?? wire,

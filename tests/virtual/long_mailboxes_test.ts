@@ -7,15 +7,23 @@ import type { HandlerContext } from "../../mod.ts";
 import { copyStore } from "../../node/copy/copy_store.ts";
 import { actorId } from "../../runtime/ids.ts";
 import { PAGE_BYTES_MAX } from "../../runtime/limits.ts";
+import { MemoryBudget } from "../../runtime/memory/budget.ts";
+import { SpareCache } from "../../runtime/memory/spare_cache_driver.ts";
 import { MemoryStore } from "../../runtime/store/memory.ts";
 import { wrapStore } from "../../runtime/store/wrapped_driver.ts";
 import { systemClock } from "../../runtime/system/system_clock.ts";
+import { VirtualClock } from "../../runtime/testing/virtual_clock.ts";
 import { FEATURES } from "../../services/versions/features.ts";
 import { OPEN_GATE } from "../../services/versions/version_gate.ts";
 import { type Json, signalShop } from "../support/signal_shop.ts";
 
 const upTo = (count: number, from = 0) => Array.from({ length: count - from }, (_, n) => from + n);
 const bodyOf = (n: number, chars = 110) => String(n).padEnd(chars);
+
+function newCache(): SpareCache {
+  const clock = new VirtualClock();
+  return new SpareCache(clock, new MemoryBudget(clock, Infinity));
+}
 
 async function take(ctx: HandlerContext, count: number, name = "add"): Promise<number[]> {
   const got = [];
@@ -208,6 +216,22 @@ Deno.test("beside a node of the previous release, the head has the whole mailbox
   assert.deepEqual((await job(id)).result, upTo(51));
 });
 
+Deno.test("cached pages count towards the memory budget, and give way to claims (runtime.SP1)", async () => {
+  const { id, sendAll, go, job, unread, world: { memory } } = await mailbox();
+  await sendAll(upTo(50));
+  assert.ok(memory.cachedBytes > 50 * bodyOf(0).length);
+  const claim = memory.claim("key", "bodies");
+  claim.force(memory.bytes);
+  await sendAll(upTo(60, 45));
+  assert.deepEqual([await unread(), memory.cachedBytes], [upTo(60), 0]);
+  claim.release();
+  assert.deepEqual(await unread(), upTo(60));
+  assert.ok(memory.cachedBytes > 60 * bodyOf(0).length);
+  await sendAll(upTo(70, 55));
+  await go(70, 0);
+  assert.deepEqual((await job(id)).result, upTo(70));
+});
+
 Deno.test("a copy of the store has the pages", async () => {
   const { id, sendAll, go, world, nowMs } = await mailbox();
   await sendAll(upTo(100));
@@ -232,7 +256,7 @@ Deno.test("a job is never read with a part of its pages, or with those of anothe
     journal: async (query) =>
       (await source.world.store.journal({ ...query, id: actorId(source.id) }))
         .filter(({ n }) => !isLost || n > 1),
-  });
+  }, newCache());
   const read = async () =>
     decodeJob((await reader.load([actorId("same")]))[0]!).waits!.mailbox
       .map(({ body }) => Number(JSON.parse(body)));
@@ -250,7 +274,7 @@ Deno.test("pages count towards the size of a search's answer (waits.PG5)", async
     const job = await client.submit("cart", null);
     for (const n of upTo(16)) await job.signal("add", bodyOf(n, 8_000));
   }
-  const store = withWholeMailboxes(wrapStore(world.store, (_, work) => work()));
+  const store = withWholeMailboxes(wrapStore(world.store, (_, work) => work()), newCache());
   const query = { kind: "job", labels: [], order: "oldest", limit: 100 } as const;
   const first = await store.find(query);
   const rest = await store.find({ ...query, cursor: first.cursor! });

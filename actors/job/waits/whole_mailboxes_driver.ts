@@ -10,24 +10,24 @@
  */
 import type { ActorId } from "../../../runtime/ids.ts";
 import { PAGE_BYTES_MAX } from "../../../runtime/limits.ts";
+import type { CacheSection, SpareCache } from "../../../runtime/memory/spare_cache_driver.ts";
 import type { Snapshot } from "../../../runtime/snapshot.ts";
 import type { FindQuery, FoundPage, Store, Write } from "../../../runtime/store/port.ts";
 import { JOB_KIND } from "../codec.ts";
 import { digestWith, markIn, PAGE_BREAK, pagesStream } from "../stored/pages.ts";
 import type { PageMark } from "./state.ts";
 
-/** Characters of pages that a node keeps: some fifty full mailboxes, or thousands of short ones. */
-const KEPT_CHARS_MAX = 16 * 1024 * 1024;
+/** What a cached page takes beside its text. */
+const PAGE_BYTES = 100;
 
 /** The first pages of a journal, each with the digest up to it. */
 interface KnownPages {
   readonly series: number;
   readonly lines: readonly { readonly text: string; readonly digest: number }[];
-  readonly chars: number;
 }
 
-export function withWholeMailboxes(store: Store): Store {
-  const pages = new PageCache(store);
+export function withWholeMailboxes(store: Store, cache: SpareCache): Store {
+  const pages = new PageCache(store, cache.section(bytesOf));
   return {
     ...store,
     apply: (batch) =>
@@ -51,12 +51,12 @@ function withLines(first: KnownPages["lines"], texts: readonly string[]): KnownP
   return first.concat(texts.map((text) => ({ text, digest: digest = digestWith(digest, text) })));
 }
 
-class PageCache {
-  /** Those that were used longest ago come first. */
-  readonly #known = new Map<ActorId, KnownPages>();
-  #chars = 0;
+function bytesOf({ lines }: KnownPages): number {
+  return lines.reduce((sum, { text }) => sum + text.length + PAGE_BYTES, 0);
+}
 
-  constructor(private readonly store: Store) {}
+class PageCache {
+  constructor(private readonly store: Store, private readonly known: CacheSection<KnownPages>) {}
 
   /** The write without the pages behind its head. A page that it adds is kept, even if it then fails (waits.PG4). */
   asStored(write: Write): Write {
@@ -64,9 +64,9 @@ class PageCache {
     const head = write.head.slice(0, write.head.indexOf(PAGE_BREAK));
     const mark = markIn(head)!;
     const { stream, texts = [] } = write.carries?.lines ?? {};
-    const lines = mark.count === 1 ? [] : this.#known.get(write.id)?.lines;
+    const lines = mark.count === 1 ? [] : this.known.get(write.id)?.lines;
     if (stream === pagesStream(mark) && lines?.length === mark.count - 1) {
-      this.#keep(write.id, mark, withLines(lines, texts));
+      this.known.set(write.id, { series: mark.series, lines: withLines(lines, texts) });
     }
     return { ...write, head };
   }
@@ -97,7 +97,7 @@ class PageCache {
   async #whole(snapshot: Snapshot): Promise<Snapshot | undefined> {
     const { id, head, version } = snapshot;
     const mark = markIn(head)!;
-    const known = this.#known.get(id);
+    const known = this.known.get(id);
     const text = known?.series === mark.series && await this.#read(id, mark, known.lines) ||
       await this.#read(id, mark, []);
     if (text !== undefined) return { ...snapshot, head: head + text };
@@ -121,20 +121,7 @@ class PageCache {
       lines = withLines(lines, read.map(({ text }) => text));
     }
     if (lines[mark.count - 1]?.digest !== mark.digest) return undefined;
-    this.#keep(id, mark, lines);
+    this.known.set(id, { series: mark.series, lines });
     return lines.slice(0, mark.count).map(({ text }) => PAGE_BREAK + text).join("");
-  }
-
-  #keep(id: ActorId, { series }: PageMark, lines: KnownPages["lines"]): void {
-    const chars = lines.reduce((sum, { text }) => sum + text.length, 0);
-    this.#forget(id);
-    this.#known.set(id, { series, lines, chars });
-    this.#chars += chars;
-    while (this.#chars > KEPT_CHARS_MAX) this.#forget(this.#known.keys().next().value!);
-  }
-
-  #forget(id: ActorId): void {
-    this.#chars -= this.#known.get(id)?.chars ?? 0;
-    this.#known.delete(id);
   }
 }
