@@ -12,7 +12,9 @@ Deno.test("what a handler changes in place doesn't reach its next replay", async
   const { node, client } = await workspace.serve();
   const assertRunsRight = async (name: string) => {
     const { id } = await client.submit({ name, payload: ROUNDS, retry: { attempts: 1 } });
-    const { result, error } = await client.finish(id);
+    const { result, error } = await client.until(id, (job) => !!(job.result ?? job.error), {
+      what: "has a result or an error",
+    });
     const expected = Array.from(
       { length: ROUNDS },
       (_, key) => [[key, -1], [key, -1], 401, "why?"],
