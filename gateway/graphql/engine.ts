@@ -93,13 +93,16 @@ export function createEngine(unexpected: (error: unknown, where: string) => void
       signal: request.signal,
     });
     const client = new InternalClient(means, request);
-    const answer = await yoga.fetch(asked, {
-      client,
-      variables: variables ?? {},
-      pacer: means.pacer,
-    });
-    if (answer.headers.get("content-type")?.split(";")[0]?.endsWith("json")) {
+    let answer: Response;
+    try {
+      answer = await yoga.fetch(asked, { client, variables: variables ?? {}, pacer: means.pacer });
+    } catch (error) {
+      if (!request.signal.aborted) throw error;
+      return refusalFor(accept ?? "*/*", new GraphQLError("the client has given the request up"));
+    } finally {
       client.end();
+    }
+    if (answer.headers.get("content-type")?.split(";")[0]?.endsWith("json")) {
       const { status, headers } = answer;
       return jsonText(await answer.text(), { status, headers: Object.fromEntries(headers) });
     }

@@ -99,7 +99,7 @@ export class InternalClient {
     return response.body;
   }
 
-  /** The document is answered, so fields that are still under way keep nothing. */
+  /** The document is answered or given up, so fields that are still under way keep nothing. Streams go on. */
   end(): void {
     this.#hasEnded = true;
   }

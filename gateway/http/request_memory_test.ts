@@ -7,7 +7,7 @@ import { hashOfKey, KeyRing } from "../../services/keys/key_ring.ts";
 import { RateLimiter } from "../../services/rates/rate_limiter_driver.ts";
 import type { RequestRate } from "../../services/rates/token_bucket.ts";
 import { GATEWAY_LIMITS, JOB_STREAMS_MAX, MEMORY_WAIT_MS } from "../limits.ts";
-import { flushPromises, read, setup, type TestRequest } from "../testing/setup.ts";
+import { flushPromises, newRequest, read, setup, type TestRequest } from "../testing/setup.ts";
 
 const LARGE = { name: "mail", payload: "x".repeat(250_000) };
 
@@ -129,6 +129,22 @@ Deno.test("a GraphQL read that has waited for room counts once towards the rate 
   assert.ok((await answer).text.includes(LARGE.payload));
   const next = () => status("red", "GET /job/none");
   assert.deepEqual([await next(), await next()], [404, 429]);
+});
+
+Deno.test("a GraphQL document whose client has left keeps nothing that its fields read later", async () => {
+  const clock = new VirtualClock();
+  const memory = new MemoryBudget(clock, 64 * 2 ** 20);
+  const { ask, jobs, gateway, logged } = setup({ clock, memory });
+  await ask("POST /job", { body: LARGE });
+  const [list, client] = [jobs.list.bind(jobs), new AbortController()];
+  jobs.list = (query) => (client.abort(), delay(10, { clock }).then(() => list(query)));
+  const request = newRequest("POST /graphql", { body: { query: "{ jobs { nodes { id } } }" } });
+  void gateway.fetch(new Request(request, { signal: client.signal }));
+  while (!client.signal.aborted || memory.heldFor("answers") > 0) {
+    await flushPromises(), clock.advance(1);
+  }
+  await flushPromises();
+  assert.deepEqual([memory.heldFor("documents"), logged], [0, []]);
 });
 
 Deno.test("GraphQL lists are answered, however many come at once (graphql.K4)", async () => {
