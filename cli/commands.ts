@@ -42,6 +42,7 @@ import { NODE_COMMANDS } from "./requests/node_commands.ts";
 import { PAUSE_COMMANDS } from "./requests/pause_commands.ts";
 import { QUEUE_COMMAND, QUEUES_COMMAND } from "./requests/queue_command.ts";
 import { SCHEDULE_COMMANDS } from "./requests/schedule_commands.ts";
+import { TENANT_COMMANDS } from "./requests/tenant_commands.ts";
 import { WEBHOOK_COMMANDS } from "./requests/webhook_commands.ts";
 import { CONNECTION_COMMANDS } from "./requests/connection_commands.ts";
 import { WORKER_COMMANDS } from "./requests/worker_commands.ts";
@@ -87,6 +88,7 @@ export const SECTIONS: readonly (Section & { readonly commands: Commands })[] = 
     title: "Queues",
     commands: { queues: QUEUES_COMMAND, backlog: BACKLOG_COMMAND, queue: QUEUE_COMMAND },
   },
+  { title: "Tenants' limits", commands: TENANT_COMMANDS },
   { title: "Pauses", commands: PAUSE_COMMANDS },
   { title: "Schedules", commands: { ...SCHEDULE_COMMANDS, apply, ...CALENDAR_COMMANDS } },
   { title: "Flows", commands: FLOW_COMMANDS },

@@ -41,6 +41,7 @@ const ARGUMENTS: Readonly<Record<string, ArgumentsOf>> = {
   "handler pause": inNamespace,
   "handler resume": inNamespace,
   "tenant pause": inNamespace,
+  "tenant limit": (_, queue) => ["mail", "--namespace", queue, "--concurrency", "2"],
   "tenant resume": inNamespace,
   "schedule create": (id, queue) => ["mail", "--id", id, "--queue", queue, "--every", "1h"],
   "schedule preview": () => ["--every", "1h"],

@@ -21,7 +21,7 @@ const SECTIONS: Readonly<Record<string, readonly string[]>> = {
   "Store and shards": ["store", "shards"],
   "Handlers and sandboxes": ["handlers", "defaults", "executors"],
   "Workers and jobs": ["workers", "jobs"],
-  "Queues: concurrency and rate limits": ["queues"],
+  "Queues: concurrency and rate limits": ["queues", "tenants"],
   "Schedules": ["calendars", "schedules"],
   "Security: API keys, JWTs, sign-in and quotas": ["security", "namespaces"],
   "Secrets of jobs": ["secrets"],

@@ -298,6 +298,20 @@ const queue = z.strictObject({
 
 const queues = z.record(name(), queue).prefault({ default: {} });
 
+const tenants = z.strictObject({
+  concurrency: field(concurrency, {
+    description:
+      "The maximum number of jobs with the same `concurrencyKey` running at once, in all queues " +
+      "together; null: no limit. The API can override it, for all tenants or for one.",
+    unit: "jobs",
+    relation: "Use the same `tenants` on all nodes.",
+  }),
+  rate: field(rate(), {
+    description:
+      "A rate limit on the job starts of each `concurrencyKey`, in all queues together; null: no limit.",
+  }),
+}).prefault({});
+
 const calendarFile = z.union([
   z.string().min(1),
   z.strictObject({ file: z.string().min(1), ...eventFilterShape }),
@@ -459,6 +473,7 @@ export const SECTIONS = {
   workers,
   jobs,
   queues,
+  tenants,
   calendars,
   schedules,
   security,

@@ -51,6 +51,7 @@ import { ScheduleParser } from "./schedules/schedule_parser.ts";
 import type { ScheduleService } from "../services/schedules/service.ts";
 import type { JobDefaults } from "./jobs/job_request.ts";
 import { SubmissionParser } from "./jobs/submit/submission_parser.ts";
+import { tenantRoutes } from "./tenants/tenant_routes.ts";
 import { webhookRoutes } from "./webhooks/webhook_routes.ts";
 import { replayRoutes } from "./workers/replay_routes.ts";
 import { workerRoutes } from "./workers/worker_routes.ts";
@@ -103,6 +104,7 @@ export function apiRoutes(services: GatewayServices, parts: ApiParts): Route[] {
       allows: parts.allows,
     }),
     ...pauseRoutes(pausesOf(services, clock)),
+    ...tenantRoutes(services.tenants),
     ...replayRoutes(services.replays),
     connectionsRoute(services),
     backupRoute(services.node),

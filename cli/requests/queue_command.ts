@@ -179,7 +179,8 @@ function pausedOf({ pause, resume, for: length }: Values): boolean | undefined {
 /** How the options for the queue and for each key begin. */
 type Prefix = "" | "key-";
 
-function limitsOf(values: Values, prefix: Prefix): Record<string, unknown> {
+/** The limits that the options name. Throws when one cannot be read. */
+export function limitsOf(values: Values, prefix: Prefix): Record<string, unknown> {
   const option = `${prefix}concurrency` as const;
   const [concurrency, rate] = [values[option], rateOf(values, prefix)];
   return {

@@ -73,7 +73,7 @@ function orderText({ perKey }: QueueLimitsAnswer): string {
 }
 
 /** Only the limits that are set; empty if none is. */
-function setText({ concurrency, rate }: LimitsAnswer): string {
+export function setText({ concurrency, rate }: LimitsAnswer): string {
   return [
     ...concurrency === null ? [] : [`at most ${concurrency} at once`],
     ...rate === null ? [] : [rateText(rate)],
@@ -86,6 +86,6 @@ function wholeText({ concurrency, rate }: LimitsAnswer): string {
   return `${concurrency === null ? "any number" : `at most ${concurrency}`} at once, ${pace}`;
 }
 
-function rateText({ limit, per, burst }: RateAnswer): string {
+export function rateText({ limit, per, burst }: RateAnswer): string {
   return `${limit}/${per}${burst === undefined ? "" : `, burst ${burst}`}`;
 }

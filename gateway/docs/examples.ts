@@ -25,6 +25,8 @@ export const EXAMPLE_BODIES: Readonly<Record<string, unknown>> = {
   updateJob: { delay: "1h" },
   retryJob: { fromStart: true },
   setQueue: { concurrency: 5 },
+  setTenant: { concurrency: 10 },
+  setTenantDefaults: { concurrency: 2 },
   setCooldown: { for: "30s", key: "acme" },
   pauseQueues: { namespace: "example" },
   resumeQueues: { namespace: "example" },

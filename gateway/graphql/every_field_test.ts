@@ -32,6 +32,7 @@ const ARGUMENTS: Readonly<Record<string, (id: string, queue: string) => unknown>
   schedule: (id, queue) => ({ id, every: "2h", job: jobOf(queue) }),
   flow: (id, queue) => ({ id, jobs: [{ job: jobOf(queue) }] }),
   settings: () => ({ paused: true }),
+  limits: () => ({ concurrency: 2 }),
   from: () => "2025-12-31T00:00:00Z",
   to: () => "2025-12-31T02:00:00Z",
   for: () => "1h",

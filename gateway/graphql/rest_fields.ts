@@ -42,6 +42,8 @@ export const QUERIES: RestFields = {
   history: { request: (args) => get("/history", args) },
   queue: { request: ({ name }) => get(one("queue", name)) },
   queues: { request: () => get("/queues"), pick: ({ queues }) => queues },
+  tenant: { request: ({ key, ...query }) => get(one("tenant", key), query) },
+  tenantLimits: { request: (args) => get("/tenants", args) },
   schedule: { request: ({ id }) => get(one("schedule", id)), orNull: true },
   schedules: { request: (args) => get("/schedules", args), pick: pageOf("schedules") },
   flow: { request: ({ id }) => get(one("flow", id)), orNull: true },
@@ -113,6 +115,14 @@ export const MUTATIONS: RestFields = {
     request: ({ name, settings }) => put(one("queue", name), settings),
   },
   resetQueue: { request: ({ name, ...how }) => post(`${one("queue", name)}/reset`, given(how)) },
+  setTenant: {
+    request: ({ key, limits, ...query }) => put(withQuery(one("tenant", key), query), limits),
+  },
+  deleteTenant: { request: ({ key, ...query }) => remove(withQuery(one("tenant", key), query)) },
+  setTenantDefaults: {
+    request: ({ limits, ...query }) => put(withQuery("/tenants", query), limits),
+  },
+  deleteTenantDefaults: { request: (query) => remove(withQuery("/tenants", query)) },
   silenceAlert: {
     request: ({ id, ...how }) => post(`${one("alerts", id)}/silence`, given(how)),
   },

@@ -42,6 +42,13 @@ import { jobUpdateSchema } from "../jobs/job_update_request.ts";
 import { uniqueQuery } from "../jobs/unique_routes.ts";
 import { queueSettingsSchema } from "../queues/queue_settings.ts";
 import {
+  tenantDefaultsSchema,
+  tenantListQuery,
+  tenantSchema,
+  tenantsSchema,
+  tenantUpdateSchema,
+} from "../tenants/tenant_schemas.ts";
+import {
   backfillSchema,
   nextQuery,
   occurrencesQuery,
@@ -112,6 +119,13 @@ const NAMES: TypeHints["names"] = {
   "QueueInput.rate": "RateInput",
   "QueueInput.perKey": "KeyLimitsInput",
   "KeyLimitsInput.rate": "RateInput",
+  "Tenant.rate": "Rate",
+  "Tenant.inUse": "TenantUse",
+  "TenantDefaults.rate": "Rate",
+  "Tenants.rate": "Rate",
+  "WiderTenantLimits.rate": "Rate",
+  "TenantInput.concurrency": "JSON",
+  "TenantInput.rate": "JSON",
   "Node.load": "NodeLoad",
   "NodeHandlers.node": "ID",
   "NodeHandlers.handlers": "Handler",
@@ -202,6 +216,10 @@ function apiTypes(): string {
     .type("JobHistory", { schema: historyResponseSchema })
     .type("Queue", { schema: queueResponseSchema })
     .input("QueueInput", { schema: queueSettingsSchema })
+    .type("Tenant", { schema: tenantSchema })
+    .type("TenantDefaults", { schema: tenantDefaultsSchema })
+    .type("Tenants", { schema: tenantsSchema })
+    .input("TenantInput", { schema: tenantUpdateSchema })
     .type("FailureGroups", { schema: failuresResponseSchema })
     .type("AlertRule", { schema: ruleResponseSchema })
     .type("AlertChannel", { schema: channelResponseSchema })
@@ -253,6 +271,9 @@ const ROOTS = /* GraphQL */ `
     ${field("failures", failureListQuery)}: FailureGroups
     queue(name: ID!): Queue
     queues: [Queue!]
+    tenant(key: ID!, namespace: String): Tenant
+    "The default limits, and a page of the tenants that have their own."
+    ${field("tenantLimits", tenantListQuery)}: Tenants
     schedule(id: ID!): Schedule
     ${field("schedules", scheduleListQuery)}: SchedulePage
     flow(id: ID!): Flow
@@ -302,6 +323,11 @@ const ROOTS = /* GraphQL */ `
     retryFlow(id: ID!): Flow
     setQueue(name: ID!, settings: QueueInput!): Queue
     resetQueue(name: ID!, dryRun: Boolean): Queue
+    setTenant(key: ID!, limits: TenantInput!, namespace: String): Tenant
+    "Removes a tenant's own limits. Its jobs stay."
+    deleteTenant(key: ID!, namespace: String): Tenant
+    setTenantDefaults(limits: TenantInput!, namespace: String): TenantDefaults
+    deleteTenantDefaults(namespace: String): TenantDefaults
     ${byId("silenceAlert", silenceSchema)}: Incident
     ${byId("closeAlert", closeSchema)}: Incident
     "rule is the body of PUT /alerts/rules/{name}."

@@ -17,6 +17,15 @@ const QUEUE: Fields = {
   inUse: plain("running starts"),
 };
 
+const TENANT_DEFAULTS: Fields = {
+  namespace: true,
+  ...LIMITS,
+  limitsFrom: plain("concurrency rate"),
+  wider: { namespace: true, ...LIMITS },
+};
+
+const TENANT: Fields = { key: true, ...TENANT_DEFAULTS, inUse: plain("running") };
+
 const WORKER: Fields = {
   ...plain("id name host pid sdk state paused key queues fallback concurrency leaseMs"),
   ...plain("connectedAt lastSeenAt running probation"),
@@ -45,6 +54,11 @@ const ALERT: Fields = {
 export const OPERATION_VIEWS: RouteViews = {
   getQueue: { answer: QUEUE },
   listQueues: { answer: { queues: QUEUE, paused: plain("all namespaces") } },
+  getTenant: { query: "namespace", answer: TENANT },
+  listTenants: {
+    query: "namespace limit cursor",
+    answer: { ...TENANT_DEFAULTS, tenants: TENANT, ...plain("namespaces cursor") },
+  },
   listPauses: {
     answer: {
       pauses: {

@@ -6,12 +6,7 @@
  * one wins, as with any PUT. Changes of different keys' limits all count.
  * @module
  */
-import {
-  LIMITED_KEYS_MAX,
-  type Rate,
-  type RunLimits,
-  UNLIMITED,
-} from "../../actors/limiter/limits.ts";
+import { LIMITED_KEYS_MAX, UNLIMITED } from "../../actors/limiter/limits.ts";
 import type { NodeSettings } from "../../actors/node_settings.ts";
 import { covers, OWN_PREFIX } from "../../actors/queue/namespaces.ts";
 import { controlKindOfQueue } from "../../actors/queue/own_traffic.ts";
@@ -31,7 +26,6 @@ import {
 import { type QueueUpdate, updatedQueue } from "../../actors/queue/state.ts";
 import type { TimedPause } from "../../actors/timed_pause/state.ts";
 import { z } from "../../deps.ts";
-import { NAMED_SPANS } from "../../runtime/duration.ts";
 import { defaultQueueSettings } from "../../services/jobs/queue_settings_cache.ts";
 import { endlessWarning, type PauseService } from "../../services/pauses/pause_service.ts";
 import { noteForAudit } from "../audit/audit_notes.ts";
@@ -40,6 +34,7 @@ import { type Route, route } from "../http/route.ts";
 import { queueResponseSchema, warnings } from "../schemas/responses.ts";
 import { simpleName, userDefinedName } from "../schemas/fields.ts";
 import { lateOrderProblem } from "./late_order.ts";
+import { limitsView } from "./limits_view.ts";
 import type { ServiceOf } from "./pause_routes.ts";
 import { lengthIn, pauseLength, queueSettingsSchema } from "./queue_settings.ts";
 import type { JobService, QueueSettings, QueueUse } from "../../services/jobs/service.ts";
@@ -71,7 +66,7 @@ const resetRequestSchema = z.strictObject({
 const LATE_ORDER = { description: "It would become ordered, but has unfinished jobs with keys" };
 const TOO_MANY_KEYS =
   `must have at most ${LIMITED_KEYS_MAX} keys per queue: use perKey to limit all keys. ` +
-  "For tenants on different plans, give each plan a queue with its own perKey and weight: see docs/recipes/plans.md";
+  "Any number of tenants can have their own limits over all queues, with PUT /tenant/{key}: see docs/recipes/plans.md";
 
 /** What the routes need of the node. */
 interface QueueParts {
@@ -360,16 +355,4 @@ function view(
       { limitsFrom: settings.followsConfiguration ? "configuration" : "store" }),
     ...(warning !== undefined && { warnings: [warning] }),
   };
-}
-
-function limitsView({ concurrency, rate }: RunLimits) {
-  return { concurrency, rate: rateView(rate) };
-}
-
-function rateView(rate: Rate | null) {
-  if (rate === null) return null;
-  const { limit, perMs, burst } = rate;
-  const names = Object.keys(NAMED_SPANS) as (keyof typeof NAMED_SPANS)[];
-  const per = names.find((name) => NAMED_SPANS[name] === perMs) ?? perMs;
-  return { limit, per, ...(burst !== undefined && { burst }) };
 }

@@ -9,7 +9,7 @@ import { NAMED_SPANS } from "../../runtime/duration.ts";
 import { duration, tagText, whole } from "../schemas/fields.ts";
 
 /** Largest concurrency of a queue: more than any cluster's slots. */
-const CONCURRENCY_MAX = 100_000;
+export const CONCURRENCY_MAX = 100_000;
 /** Most starts in the span of a rate. */
 const RATE_LIMIT_MAX = 1_000_000;
 const BURST_RULE = "must be a whole number from 1 to the rate's limit";
@@ -26,7 +26,7 @@ const span = z.union([
   ),
 ], SPAN_RULE);
 
-const rate = z.strictObject({
+export const rateLimit = z.strictObject({
   limit: whole(1, RATE_LIMIT_MAX).meta({
     description: "The maximum number of job starts in any interval of this length.",
   }),
@@ -41,7 +41,9 @@ const rate = z.strictObject({
     limit,
     perMs: per,
     ...(burst !== undefined && { burst }),
-  })).nullable().optional()
+  }));
+
+const rate = rateLimit.nullable().optional()
   .meta({ description: "Rate limit for starting jobs; null: no limit." });
 
 const concurrency = whole(1, CONCURRENCY_MAX).nullable().optional();

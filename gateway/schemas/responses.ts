@@ -18,7 +18,8 @@ export const cursorResponseSchema = z.string().nullable().meta({
   description: "Null on the last page.",
 });
 
-const rate = z.strictObject({
+/** A rate limit; null: none. */
+export const rate = z.strictObject({
   limit: z.int(),
   per: z.union([z.enum(["second", "minute", "hour", "day"]), z.int()])
     .meta({ description: "A named interval, or a number of milliseconds." }),

@@ -70,7 +70,7 @@ import { keyForSignal } from "./client/random_key.ts";
 import type { JobFilter, QueryOf } from "./client/requests.ts";
 import { type FirstAttempt, SerialBatches } from "./client/serial_batches.ts";
 import { type ClientOptions, Requester, type RequesterOptions } from "./client/requester.ts";
-import { Flows, Keys, NodeHandlers, Queues, Schedules } from "./client/resources.ts";
+import { Flows, Keys, NodeHandlers, Queues, Schedules, Tenants } from "./client/resources.ts";
 import type {
   HistoryQuery,
   Job,
@@ -126,11 +126,20 @@ export type {
   QueryOf,
   QueueUpdate,
   ScheduleRequest,
+  TenantUpdate,
 } from "./client/requests.ts";
 export type { SqlTransaction, TransactionOptions } from "./client/transaction.ts";
 export type { UniqueKeyOptions } from "./client/unique_key.ts";
 export type { ClientOptions, RequesterOptions } from "./client/requester.ts";
-export type { Document, Flows, Keys, NodeHandlers, Queues, Schedules } from "./client/resources.ts";
+export type {
+  Document,
+  Flows,
+  Keys,
+  NodeHandlers,
+  Queues,
+  Schedules,
+  Tenants,
+} from "./client/resources.ts";
 export type {
   AnyHandlers,
   AsJson,
@@ -231,6 +240,8 @@ export class Client<Handlers extends object = Unchecked> {
   readonly flows: Flows<Handlers>;
   /** Queues, by name. */
   readonly queues: Queues;
+  /** The limits of tenants over all queues, by concurrency key. */
+  readonly tenants: Tenants;
   /** Failed jobs, grouped by error. */
   readonly failures: FailureInbox;
   /** Rules and channels of alerts. */
@@ -256,6 +267,7 @@ export class Client<Handlers extends object = Unchecked> {
     this.schedules = new Schedules(this.#requester);
     this.flows = new Flows(this.#requester);
     this.queues = new Queues(this.#requester);
+    this.tenants = new Tenants(this.#requester);
     this.failures = new FailureInbox(this.#requester);
     this.alerts = new Alerts(this.#requester);
     this.keys = new Keys(this.#requester);

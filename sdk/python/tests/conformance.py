@@ -501,6 +501,14 @@ async def answer(client: orrery.Client | orrery.AsyncClient, call: Action) -> An
             ask = client.find_unique if name == "findUnique" else client.cancel_unique
             found = await done(ask(call["uniqueKey"]))
             return found and found.id
+        case "getTenant" | "deleteTenant" as name:
+            of_tenant = client.get_tenant if name == "getTenant" else client.delete_tenant
+            return await done(of_tenant(call["tenant"], namespace=call.get("namespace")))
+        case "putTenant":
+            limits = call["limits"]
+            limits["rate"]["per"] = timedelta(milliseconds=limits["rate"]["per"])
+            key, namespace = call["tenant"], call.get("namespace")
+            return await done(client.put_tenant(key, namespace=namespace, **limits))
         case "retry":
             await done(client.job(call["id"]).retry())
     return None

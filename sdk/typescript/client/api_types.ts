@@ -1777,6 +1777,59 @@ export interface paths {
         readonly patch?: never;
         readonly trace?: never;
     };
+    readonly "/tenants": {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        /** Get the default limits of tenants, and list the tenants that have their own */
+        readonly get: operations["listTenants"];
+        /**
+         * Set the default limits, which each tenant has over all queues
+         * @description A field that is left out stays as it is. The limits apply beside those of queues, also to jobs that are waiting. Running jobs continue. Null: the limit of the configuration applies.
+         */
+        readonly put: operations["setTenantDefaults"];
+        readonly post?: never;
+        /**
+         * Remove the default limits of tenants
+         * @description Those of the configuration apply again. Tenants keep their own limits.
+         */
+        readonly delete: operations["deleteTenantDefaults"];
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
+    readonly "/tenant/{key}": {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        /**
+         * Get a tenant's limits over all queues, and its number of running jobs
+         * @description Every concurrency key is a tenant, also one without jobs or limits.
+         */
+        readonly get: operations["getTenant"];
+        /**
+         * Set a tenant's own limits over all queues
+         * @description A field that is left out stays as it is. The limits apply beside those of queues, also to jobs that are waiting. Running jobs continue. They may be lower or higher than the default.
+         */
+        readonly put: operations["setTenant"];
+        readonly post?: never;
+        /**
+         * Remove a tenant's own limits
+         * @description It has the default limits again. Its jobs stay.
+         */
+        readonly delete: operations["deleteTenant"];
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
     readonly "/replays": {
         readonly parameters: {
             readonly query?: never;
@@ -5854,6 +5907,102 @@ export interface components {
             /** @description The worker's id, or at least its first 8 characters. */
             readonly id: string;
         };
+        readonly Tenants: {
+            /** @description The namespace whose jobs the limits count; null: all queues. */
+            readonly namespace: string | null;
+            /** @description The limit in force; null: none. */
+            readonly concurrency: number | null;
+            readonly rate: {
+                readonly limit: number;
+                /** @description A named interval, or a number of milliseconds. */
+                readonly per: ("second" | "minute" | "hour" | "day") | number;
+                /** @description How many jobs may start at once after idle time; absent unless it was set. */
+                readonly burst?: number;
+            } | null;
+            readonly limitsFrom: components["schemas"]["TenantLimitSources"];
+            /** @description The limits over all queues, or over a wider namespace, which apply as well. Absent if there are none, and in the items of a list. */
+            readonly wider?: readonly components["schemas"]["WiderTenantLimits"][];
+            /** @description Warnings about settings that may not behave as you expect. */
+            readonly warnings?: readonly string[];
+            /** @description The API key's namespaces in which limits for tenants are set. */
+            readonly namespaces: readonly string[];
+            /** @description Those with limits of their own, the oldest first. */
+            readonly tenants: readonly components["schemas"]["Tenant"][];
+            /** @description Null on the last page. */
+            readonly cursor: string | null;
+        };
+        /** @description Where each limit was set: for this `tenant`, as the `default` by `PUT /tenants`, or in the `configuration`; null: nowhere. */
+        readonly TenantLimitSources: {
+            readonly concurrency: ("tenant" | "default" | "configuration") | null;
+            readonly rate: ("tenant" | "default" | "configuration") | null;
+        };
+        readonly WiderTenantLimits: {
+            /** @description The namespace whose jobs the limits count; null: all queues. */
+            readonly namespace: string | null;
+            /** @description The limit in force; null: none. */
+            readonly concurrency: number | null;
+            readonly rate: {
+                readonly limit: number;
+                /** @description A named interval, or a number of milliseconds. */
+                readonly per: ("second" | "minute" | "hour" | "day") | number;
+                /** @description How many jobs may start at once after idle time; absent unless it was set. */
+                readonly burst?: number;
+            } | null;
+        };
+        readonly Tenant: {
+            /** @description The `concurrencyKey` of its jobs. */
+            readonly key: string;
+            /** @description The namespace whose jobs the limits count; null: all queues. */
+            readonly namespace: string | null;
+            /** @description The limit in force; null: none. */
+            readonly concurrency: number | null;
+            readonly rate: {
+                readonly limit: number;
+                /** @description A named interval, or a number of milliseconds. */
+                readonly per: ("second" | "minute" | "hour" | "day") | number;
+                /** @description How many jobs may start at once after idle time; absent unless it was set. */
+                readonly burst?: number;
+            } | null;
+            readonly limitsFrom: components["schemas"]["TenantLimitSources"];
+            /** @description The limits over all queues, or over a wider namespace, which apply as well. Absent if there are none, and in the items of a list. */
+            readonly wider?: readonly components["schemas"]["WiderTenantLimits"][];
+            /** @description Warnings about settings that may not behave as you expect. */
+            readonly warnings?: readonly string[];
+            readonly inUse: {
+                /** @description Its running jobs in these queues, on all nodes. */
+                readonly running: number;
+            };
+        };
+        readonly TenantDefaults: {
+            /** @description The namespace whose jobs the limits count; null: all queues. */
+            readonly namespace: string | null;
+            /** @description The limit in force; null: none. */
+            readonly concurrency: number | null;
+            readonly rate: {
+                readonly limit: number;
+                /** @description A named interval, or a number of milliseconds. */
+                readonly per: ("second" | "minute" | "hour" | "day") | number;
+                /** @description How many jobs may start at once after idle time; absent unless it was set. */
+                readonly burst?: number;
+            } | null;
+            readonly limitsFrom: components["schemas"]["TenantLimitSources"];
+            /** @description The limits over all queues, or over a wider namespace, which apply as well. Absent if there are none, and in the items of a list. */
+            readonly wider?: readonly components["schemas"]["WiderTenantLimits"][];
+            /** @description Warnings about settings that may not behave as you expect. */
+            readonly warnings?: readonly string[];
+        };
+        readonly TenantUpdate: {
+            /** @description How many jobs of a tenant may run at once; "none" for no limit, or null for the default. */
+            readonly concurrency?: (number | "none") | null;
+            /** @description How fast the jobs of a tenant may start; "none" for no limit, or null for the default. */
+            readonly rate?: ({
+                /** @description The maximum number of job starts in any interval of this length. */
+                readonly limit: number;
+                readonly per: ("second" | "minute" | "hour" | "day") | (number | string) | string;
+                /** @description How many jobs may start at once after idle time, from 1 to `limit`; 1 spaces all starts evenly. If omitted: 10, or `limit` if that is less, and more at high rates. */
+                readonly burst?: number;
+            } | "none") | null;
+        };
         readonly ReplayPage: {
             readonly attempts: readonly {
                 readonly token: string;
@@ -6362,6 +6511,12 @@ export type CooldownRequest = components['schemas']['CooldownRequest'];
 export type HandlerPauseRequest = components['schemas']['HandlerPauseRequest'];
 export type TenantPauseRequest = components['schemas']['TenantPauseRequest'];
 export type WorkerPauseRequest = components['schemas']['WorkerPauseRequest'];
+export type Tenants = components['schemas']['Tenants'];
+export type TenantLimitSources = components['schemas']['TenantLimitSources'];
+export type WiderTenantLimits = components['schemas']['WiderTenantLimits'];
+export type Tenant = components['schemas']['Tenant'];
+export type TenantDefaults = components['schemas']['TenantDefaults'];
+export type TenantUpdate = components['schemas']['TenantUpdate'];
 export type ReplayPage = components['schemas']['ReplayPage'];
 export type ReplayReport = components['schemas']['ReplayReport'];
 export type ConnectionList = components['schemas']['ConnectionList'];
@@ -10554,6 +10709,208 @@ export interface operations {
                 };
                 content: {
                     readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Refused */
+            readonly default: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    readonly listTenants: {
+        readonly parameters: {
+            readonly query?: {
+                readonly namespace?: string;
+                readonly limit?: number;
+                readonly cursor?: string;
+            };
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        readonly requestBody?: never;
+        readonly responses: {
+            /** @description The default, and one page. With the scope `observe`, it lacks the fields that may contain values of jobs. */
+            readonly 200: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/json": components["schemas"]["Tenants"];
+                };
+            };
+            /** @description Refused */
+            readonly default: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    readonly setTenantDefaults: {
+        readonly parameters: {
+            readonly query?: {
+                readonly namespace?: string;
+            };
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        readonly requestBody: {
+            readonly content: {
+                readonly "application/json": components["schemas"]["TenantUpdate"];
+            };
+        };
+        readonly responses: {
+            /** @description The default limits */
+            readonly 200: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/json": components["schemas"]["TenantDefaults"];
+                };
+            };
+            /** @description Refused */
+            readonly default: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    readonly deleteTenantDefaults: {
+        readonly parameters: {
+            readonly query?: {
+                readonly namespace?: string;
+            };
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        readonly requestBody?: never;
+        readonly responses: {
+            /** @description The default limits */
+            readonly 200: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/json": components["schemas"]["TenantDefaults"];
+                };
+            };
+            /** @description Refused */
+            readonly default: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    readonly getTenant: {
+        readonly parameters: {
+            readonly query?: {
+                readonly namespace?: string;
+            };
+            readonly header?: never;
+            readonly path: {
+                readonly key: string;
+            };
+            readonly cookie?: never;
+        };
+        readonly requestBody?: never;
+        readonly responses: {
+            /** @description The tenant. With the scope `observe`, it lacks the fields that may contain values of jobs. */
+            readonly 200: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/json": components["schemas"]["Tenant"];
+                };
+            };
+            /** @description Refused */
+            readonly default: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    readonly setTenant: {
+        readonly parameters: {
+            readonly query?: {
+                readonly namespace?: string;
+            };
+            readonly header?: never;
+            readonly path: {
+                readonly key: string;
+            };
+            readonly cookie?: never;
+        };
+        readonly requestBody: {
+            readonly content: {
+                readonly "application/json": components["schemas"]["TenantUpdate"];
+            };
+        };
+        readonly responses: {
+            /** @description The tenant */
+            readonly 200: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/json": components["schemas"]["Tenant"];
+                };
+            };
+            /** @description Refused */
+            readonly default: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    readonly deleteTenant: {
+        readonly parameters: {
+            readonly query?: {
+                readonly namespace?: string;
+            };
+            readonly header?: never;
+            readonly path: {
+                readonly key: string;
+            };
+            readonly cookie?: never;
+        };
+        readonly requestBody?: never;
+        readonly responses: {
+            /** @description The tenant */
+            readonly 200: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/json": components["schemas"]["Tenant"];
                 };
             };
             /** @description Refused */

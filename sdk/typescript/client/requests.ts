@@ -53,6 +53,9 @@ type JobOptions<Request> = Input<Omit<Request, "name" | "payload">>;
 /** The settings of a queue to change; null removes a limit. */
 export type QueueUpdate = Input<api.QueueUpdate>;
 
+/** The limits of tenants to change; null removes one. */
+export type TenantUpdate = Input<api.TenantUpdate>;
+
 /** What a new API key may do. */
 export type KeyGrant = Input<Omit<api.KeyRequest, "name">>;
 

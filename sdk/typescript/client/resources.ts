@@ -1,5 +1,5 @@
 /**
- * Resources: schedules, flows and queues, as calls by their ids.
+ * Resources: schedules, flows, queues and tenants, as calls by their ids.
  * @module
  */
 import { checkMethods, VALUE } from "../../../runtime/arguments.ts";
@@ -17,6 +17,7 @@ import type {
   QueryOf,
   QueueUpdate,
   ScheduleRequest,
+  TenantUpdate,
 } from "./requests.ts";
 import type { Page } from "./shapes.ts";
 
@@ -241,6 +242,61 @@ checkMethods(Queues.prototype, { title: "client.queues" }, {
   resumeAll: [{ namespace: true }],
 });
 
+type Within = QueryOf<"getTenant">;
+
+/**
+ * The limits of concurrency keys over all queues, or over those of a `namespace`. Each call rejects as `Requester.send`
+ * does.
+ */
+export class Tenants {
+  readonly #requester: Requester;
+
+  constructor(requester: Requester) {
+    this.#requester = requester;
+  }
+
+  /** The default limits, and a page of the tenants that have their own. */
+  async list(query: QueryOf<"listTenants"> = {}): Promise<api.Tenants> {
+    return await this.#requester.call("GET", withQuery("/tenants", query));
+  }
+
+  /** Its limits, where they come from, and how many of its jobs are running. */
+  async get(key: string, within?: Within): Promise<api.Tenant> {
+    return await this.#requester.call("GET", tenant(key, within));
+  }
+
+  /** Sets what `{concurrency, rate}` names, also for its waiting jobs. Null: the default; `"none"`: no limit. */
+  async put(key: string, limits: TenantUpdate, within?: Within): Promise<api.Tenant> {
+    return await this.#requester.call("PUT", tenant(key, within), limits);
+  }
+
+  /** Removes its own limits, so that it has the default ones. Its jobs stay. */
+  async delete(key: string, within?: Within): Promise<api.Tenant> {
+    return await this.#requester.call("DELETE", tenant(key, within));
+  }
+
+  /** Sets the limits of every tenant that doesn't have its own. Null: that of `cluster.json`. */
+  async putDefault(limits: TenantUpdate, within: Within = {}): Promise<api.TenantDefaults> {
+    return await this.#requester.call("PUT", withQuery("/tenants", within), limits);
+  }
+
+  /** Undoes {@link putDefault}, so that `cluster.json` applies again. Tenants keep their own limits. */
+  async deleteDefault(within: Within = {}): Promise<api.TenantDefaults> {
+    return await this.#requester.call("DELETE", withQuery("/tenants", within));
+  }
+}
+
+const WITHIN = { namespace: true } as const;
+
+checkMethods(Tenants.prototype, { title: "client.tenants" }, {
+  list: [VALUE],
+  get: [VALUE, WITHIN],
+  put: [VALUE, VALUE, WITHIN],
+  delete: [VALUE, WITHIN],
+  putDefault: [VALUE, WITHIN],
+  deleteDefault: [WITHIN],
+});
+
 /** API keys. Each call rejects as `Requester.send` does. */
 export class Keys {
   readonly #requester: Requester;
@@ -303,6 +359,10 @@ checkMethods(NodeHandlers.prototype, { title: "client.handlers" }, {
 
 function schedule(id: string): string {
   return `/schedule/${segment(id)}`;
+}
+
+function tenant(key: string, within: Within = {}): string {
+  return withQuery(`/tenant/${segment(key)}`, within);
 }
 
 /** What is no flow stays as it is, for the node to refuse. */

@@ -238,6 +238,14 @@ export const CASES: readonly Case[] = [
   steers("PUT /queue/{name} with a limit", ({ own }) => [`PUT /queue/${own}`, { concurrency: 1 }]),
   stops("PUT /queue/{name}/cooldown", ({ own }) => [`PUT /queue/${own}/cooldown`, { for: "1h" }]),
   steers("POST /queue/{name}/reset", after(QUEUE, ["POST /queue/{own}/reset", {}])),
+  ...["/tenants", "/tenant/{key}"].flatMap((route) => {
+    const path = `${route.replace("{key}", "acme")}?namespace={own}`;
+    const put: Call = [`PUT ${path}`, { concurrency: 1 }];
+    return [
+      (route === "/tenants" ? steers : uncounted)(`PUT ${route}`, named(put)),
+      steers(`DELETE ${route}`, after(put, [`DELETE ${path}`])),
+    ];
+  }),
   ...["queues", "handlers", "tenants"].flatMap((what) => {
     const body = { [what === "queues" ? "namespace" : "name"]: "{own}" };
     const pause: Call = [`POST /${what}/pause`, body];

@@ -66,6 +66,27 @@ export const OPTION_CASES: Record<string, (scene: Scene) => Promise<void>> = {
     assert.equal(await ask("cancelUnique"), null);
   },
 
+  async "options: a tenant's limits are set, read and removed"(scene) {
+    const client = scene.client();
+    const tenant = `${scene.queue}/../a+b@c`;
+    const ask = async (call: string, more = {}) => {
+      const { ok } = await client.call({ call, tenant, ...more });
+      const { key, concurrency, rate } = ok as Record<string, unknown>;
+      assert.equal(key, tenant);
+      return { concurrency: concurrency || null, rate };
+    };
+    const none = { concurrency: null, rate: null };
+    const limits = { concurrency: 3, rate: { limit: 5, per: 90_000, burst: 2 } };
+    for (const within of [{ namespace: scene.queue }, {}]) {
+      assert.deepEqual(await ask("putTenant", { limits, ...within }), limits);
+      assert.deepEqual(await ask("getTenant", within), limits);
+      assert.deepEqual(await ask("getTenant", { namespace: "other" }), none);
+      assert.deepEqual(await ask("deleteTenant", within), none);
+    }
+    const refused = { call: "putTenant", tenant, limits: { ...limits, concurrency: 100_001 } };
+    assert.deepEqual(await client.call(refused), { error: "refused", status: 400 });
+  },
+
   async "options: a lower concurrency holds at once, and a higher one is used"(scene) {
     const worker = await scene.worker({ concurrency: 5 });
     const set = (concurrency: number): Action => ({ op: "setConcurrency", concurrency });

@@ -23,6 +23,8 @@ type call struct {
 	DelayMs                                                 milliseconds
 	Jobs                                                    []call
 	Sends                                                   *sentSignal
+	Tenant, Namespace                                       string
+	Limits                                                  orrery.TenantLimits
 }
 
 // sentSignal is the option signal of a submission.
@@ -116,6 +118,12 @@ func perform(ctx context.Context, client *orrery.Client, c call) (any, error) {
 		return idOf(client.FindUnique(ctx, c.UniqueKey, ""))
 	case "cancelUnique":
 		return idOf(client.CancelUnique(ctx, c.UniqueKey, ""))
+	case "getTenant":
+		return client.GetTenant(ctx, c.Tenant, &orrery.TenantOptions{Namespace: c.Namespace})
+	case "putTenant":
+		return client.PutTenant(ctx, c.Tenant, c.Limits, &orrery.TenantOptions{Namespace: c.Namespace})
+	case "deleteTenant":
+		return client.DeleteTenant(ctx, c.Tenant, &orrery.TenantOptions{Namespace: c.Namespace})
 	case "retry":
 		_, err := job.Retry(ctx)
 		return nil, err

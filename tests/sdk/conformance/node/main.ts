@@ -11,6 +11,7 @@ import {
   createClient,
   JobNotCompletedError,
   RefusedError,
+  type TenantUpdate,
   UnreachableError,
 } from "../../../../sdk/typescript/client.ts";
 import { parseValue } from "../../../../runtime/json/values.ts";
@@ -99,6 +100,9 @@ interface Call extends Submission {
   readonly id: string;
   readonly jobs: readonly Submission[];
   readonly after?: string;
+  readonly tenant?: string;
+  readonly namespace?: string;
+  readonly limits?: TenantUpdate;
 }
 
 /** The value of an action that gives none. */
@@ -443,6 +447,12 @@ async function answer(client: Client<AnyHandlers>, call: Call): Promise<unknown>
     case "findUnique":
     case "cancelUnique":
       return (await client[call.call](call.uniqueKey!))?.id ?? null;
+    case "getTenant":
+      return await client.tenants.get(call.tenant!, { namespace: call.namespace });
+    case "putTenant":
+      return await client.tenants.put(call.tenant!, call.limits!, { namespace: call.namespace });
+    case "deleteTenant":
+      return await client.tenants.delete(call.tenant!, { namespace: call.namespace });
     case "retry":
       await client.job(call.id).retry();
       return null;

@@ -41,6 +41,7 @@ from .job_filter import JobFilter, TakesFilters, list_query
 from .stream_events import StreamEvent, kept_values
 from .stream_follower import Follower, StreamSource, events
 from .stream_response import StreamResponse, WebRequest, stream_response
+from .tenants import TenantLimits, tenant_path, tenant_request
 
 P = TypeVar("P")
 R = TypeVar("R")
@@ -127,6 +128,21 @@ class Client:
     def cancel_unique(self, key: str, *, queue: str | None = None) -> Job | None:
         """Cancels the job of `find_unique`, and returns it. `None`: there is none."""
         return self._run(self._calls.by_unique_key("DELETE", key, queue))
+
+    def get_tenant(self, key: str, *, namespace: str | None = None) -> Any:
+        """The limits of a concurrency key over all queues, and how many of its jobs run."""
+        return self._run(self._calls.request("GET", tenant_path(key, namespace)))
+
+    def put_tenant(
+        self, key: str, *, namespace: str | None = None, **limits: Unpack[TenantLimits]
+    ) -> Any:
+        """Sets the given limits, also for waiting jobs. `None`: the default; `"none"`: no limit."""
+        path = tenant_path(key, namespace)
+        return self._run(self._calls.request("PUT", path, tenant_request(limits)))
+
+    def delete_tenant(self, key: str, *, namespace: str | None = None) -> Any:
+        """Removes a tenant's own limits, so that it has the default ones. Its jobs stay."""
+        return self._run(self._calls.request("DELETE", tenant_path(key, namespace)))
 
     @overload
     def jobs(
