@@ -35,6 +35,7 @@ import { jobsPage } from "./pages/jobs.js";
 import { keysPage } from "./pages/keys.js";
 import { overviewPage } from "./pages/overview.js";
 import { pausesPage } from "./pages/pauses.js";
+import { tenantsPage } from "./pages/tenants.js";
 import { queuesPage } from "./pages/queues.js";
 import { schedulePage, schedulesPage } from "./pages/schedules.js";
 import { webhooksPage } from "./pages/webhooks.js";
@@ -90,6 +91,7 @@ const ROUTES = [
   [/^\/handlers\/([^/]+)$/, handlerPage, "/handlers"],
   [/^\/workers$/, workersPage, "/workers"],
   [/^\/queues$/, queuesPage, "/queues"],
+  [/^\/tenants$/, tenantsPage, "/tenants"],
   [/^\/pauses$/, pausesPage, "/pauses"],
   [/^\/flows$/, flowsPage, "/flows"],
   [/^\/flows\/([^/]+)$/, flowPage, "/flows"],

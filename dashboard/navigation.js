@@ -23,6 +23,11 @@ const GROUPS = [
     pages: [
       { path: "/jobs", label: "Jobs", icon: "M2 4h12M2 8h12M2 12h8" },
       { path: "/queues", label: "Queues", icon: "M2 3h12v3H2zM2 10h12v3H2z" },
+      {
+        path: "/tenants",
+        label: "Tenants",
+        icon: "M8 2.500a2.500 2.500 0 1 0 0 5 2.500 2.500 0 0 0 0-5M3 13.500a5 4 0 0 1 10 0",
+      },
       { path: "/failures", label: "Failures", icon: "M2 9l2-6h8l2 6v4H2zM2 9h3.500l1 2h3l1-2H14" },
       { path: "/flows", label: "Flows", icon: "M2 2h4v4H2zM10 10h4v4h-4zM4 6v6h6" },
       { path: "/pauses", label: "Pauses", icon: "M5.500 3v10M10.500 3v10" },

@@ -33,7 +33,7 @@ export function paceText({ per, burst }) {
 }
 
 /** @param {string} text */
-function parseRate(text) {
+export function parseRate(text) {
   const [, pace = text, burstText] = BURST.exec(text) ?? [];
   const [, limit, per] = RATE.exec(pace) ?? [];
   if (limit === undefined) throw new Error("must be like 100/min, 600 per hour or 5 per 10s");

@@ -20,6 +20,7 @@ import {
 } from "./dashboard/rerun.ts";
 import { BILL, doesTasks } from "./dashboard/tasks.ts";
 import { FAMILY, TENANT_CONFIG, TENANT_STEPS } from "./dashboard/tenants.ts";
+import { limitsTenants } from "./dashboard/tenant_limits.ts";
 import { UNSERVED } from "./dashboard/unserved.ts";
 import { openPage } from "../support/browser.ts";
 import { Client } from "../support/client.ts";
@@ -53,6 +54,14 @@ browserTest(
     });
   },
 );
+
+browserTest("tenants' limits over all queues are set from the dashboard", async (test, browser) => {
+  await using workspace = await Workspace.create();
+  const { node: { url }, client } = await workspace.serve();
+  await runSteps(test, { ...await openPage(browser, USUAL_LOOK), url, client }, {
+    "a form sends only its changes, and keeps what was refused": limitsTenants,
+  });
+});
 
 browserTest("a new node with keys is run from the dashboard", async (test, browser) => {
   await using workspace = await Workspace.create({

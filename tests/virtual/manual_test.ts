@@ -178,6 +178,11 @@ testPage("queues.md", async (page, setup) => {
     mail,
   );
 
+  const limited = setup();
+  await limited.sh(page.block("orrery tenant default"));
+  const { concurrency, tenants: [acme] } = await limited.client.tenants.list();
+  assert.deepEqual([concurrency, acme?.concurrency, acme?.rate?.limit], [2, 10, 100]);
+
   const reports = await queueAfter("reports", ({ sh }) => sh(page.block("8080/queue/reports")));
   assert.deepEqual([reports.perKey.concurrency, reports.keys?.acme?.concurrency], [2, 10]);
   assert.deepEqual(await queueAfter("reports", ({ sh }) => sh(page.block("--for-key"))), reports);

@@ -1,4 +1,4 @@
-/** Queues' weights through the API, the configuration and the command line, and docs/recipes/plans.md. */
+/** Queues' weights through the API, the configuration and the command line. */
 import assert from "node:assert/strict";
 import { execute } from "../../cli/execute.ts";
 import { fakeWorld } from "../../cli/testing/fake_world.ts";
@@ -6,12 +6,6 @@ import type { HandlerContext } from "../../mod.ts";
 import { makeWorld } from "../../node/test_node/test_node.ts";
 import { TimeKeeper } from "../../node/test_node/time_keeper.ts";
 import { createClient } from "../../sdk/typescript/client.ts";
-import { ManualExamples } from "../support/manual_examples.ts";
-
-const page = new ManualExamples("recipes/plans.md");
-const PLANS = "const submitFor";
-page.block(PLANS);
-page.assertAllUsed();
 
 /** A job of the handler `work` takes a second, and its payload is noted when it starts. */
 async function start(config: Record<string, unknown> = {}) {
@@ -20,20 +14,13 @@ async function start(config: Record<string, unknown> = {}) {
     starts.push(payload);
     return new Promise<void>((resolve) => world.clock.after(1_000, resolve));
   };
-  const later = async (ctx: HandlerContext) => {
-    await ctx.sleep("1h");
-    await ctx.call("work", "child");
-  };
   const slow = () => new Promise<void>((resolve) => world.clock.after(30_000, resolve));
   const crowded: string[] = [];
   const world = makeWorld({
     log: (_level, message, fields) => {
       if (fields?.["event"] === "queue.holds-slots") crowded.push(message);
     },
-    handlers: [{ name: "work", run: work }, { name: "slow", run: slow }, {
-      name: "later",
-      run: later,
-    }],
+    handlers: [{ name: "work", run: work }, { name: "slow", run: slow }],
     config: { node: { slots: 2 }, ...config },
     startMs: Date.parse("2027-01-10T12:00:00Z"),
   });
@@ -125,39 +112,14 @@ Deno.test("odd weights, strict priority and the 1,001st key are refused with adv
   await assert.rejects(put({ keys: Object.fromEntries(keys) }), /docs\/recipes\/plans\.md/);
 });
 
-interface Recipe {
-  submitFor(tenant: { id: string; plan: string }, name: string, payload: unknown): Promise<Handle>;
-}
-type Handle = { readonly id: string };
-
-async function startRecipe() {
-  const node = await start({ node: { slots: 4 } });
-  const scope = { client: node.client };
-  const { submitFor } = await page.import<Recipe>(PLANS, { scope });
-  return { ...node, submitFor };
-}
-
-Deno.test("one paid tenant has four starts for each of twenty free ones together", async () => {
-  const { submitFor, next } = await startRecipe();
+Deno.test("one tenant of a heavy queue has four starts for each of twenty others together", async () => {
+  const { client, next } = await start({ node: { slots: 4 }, queues: { paid: { weight: 4 } } });
   for (let at = 0; at < 100; at++) {
-    await submitFor({ id: `free-${at % 20}`, plan: "free" }, "work", "free");
-    await submitFor({ id: "acme", plan: "paid" }, "work", "paid");
+    await client.submit("work", "free", { queue: "free", concurrencyKey: `free-${at % 20}` });
+    await client.submit("work", "paid", { queue: "paid", concurrencyKey: "acme" });
   }
   await next(5);
   assert.deepEqual(await next(50), { paid: 40, free: 10 });
-});
-
-Deno.test("after a change of plan, new jobs run in the new one while the earlier ones finish in the old", async () => {
-  const { client, submitFor, next, starts } = await startRecipe();
-  const workflow = await submitFor({ id: "acme", plan: "free" }, "later", null);
-  for (let at = 0; at < 20; at++) await submitFor({ id: "acme", plan: "free" }, "work", "old");
-  await next(2);
-  for (let at = 0; at < 30; at++) await submitFor({ id: "acme", plan: "paid" }, "work", "new");
-  assert.deepEqual(await next(20), { new: 16, old: 4 });
-  while (!starts.includes("child")) await next(1);
-  assert.equal(starts.length, 51);
-  const [child] = (await client.jobs({ limit: 1, order: "newest" })).jobs;
-  assert.deepEqual([child?.submittedBy, child?.queue], [workflow.id, "free"]);
 });
 
 for (
