@@ -15,6 +15,12 @@ const CONCURRENCY_RULE = `must be a whole number from 1 to ${CONCURRENCY_MAX}, $
 const RATE_RULE = `must be like {"limit":100,"per":"minute"}, ${OR_NONE}`;
 const none = z.literal("none");
 
+/** Says which field of a rate is wrong, which a union would leave out. */
+function rateError({ errors }: { readonly errors?: readonly z.core.$ZodIssue[][] }): string {
+  const [issue] = errors?.[0] ?? [];
+  return issue?.path.length ? `its ${issue.path.join(".")} ${issue.message}` : RATE_RULE;
+}
+
 export const tenantQuery = z.strictObject({
   namespace: userDefinedName.optional().meta({
     description:
@@ -36,7 +42,7 @@ export const tenantUpdateSchema = z.strictObject({
   ], CONCURRENCY_RULE).nullable().optional().meta({
     description: `How many jobs of a tenant may run at once; ${OR_NONE}.`,
   }),
-  rate: z.union([rateLimit, none], RATE_RULE).nullable().optional().meta({
+  rate: z.union([rateLimit, none], { error: rateError }).nullable().optional().meta({
     description: `How fast the jobs of a tenant may start; ${OR_NONE}.`,
   }),
 }).refine((limits) => Object.keys(limits).length > 0, "set concurrency, rate or both")

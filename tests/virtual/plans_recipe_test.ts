@@ -35,6 +35,7 @@ async function start(config: Record<string, unknown> = {}) {
       { name: "both", run: both },
     ],
     config: { node: { slots: 20 }, ...config },
+    startMs: Date.parse("2027-01-10T12:00:00Z"),
   });
   const time = new TimeKeeper(world, { patienceMs: 20_000 });
   const send: typeof fetch = (input, init) => time.fetch(new Request(input, init));
