@@ -54,6 +54,7 @@ export function parseArguments(args: readonly string[], cores: number): SimArgum
       sick: { type: "boolean" },
       signals: { type: "boolean" },
       streams: { type: "boolean" },
+      tenants: { type: "boolean" },
       mutations: { type: "boolean" },
       mutation: { type: "string" },
     },

@@ -14,6 +14,7 @@
  *     deno task sim --repairs …                                            an operator retries what has failed: no effect is repeated
  *     deno task sim --repeats …                                            repeated submissions, whose jobs end or are purged
  *     deno task sim --streams …                                            what steps emit, and what its readers end with
+ *     deno task sim --tenants …                                            tenants keep and reach their limits over all queues
  *     deno task sim --places …                                             started work goes first, within its bound
  *     deno task sim --mutations [--seeds 100] [--mutation NAME]            each must be caught within so many seeds
  *

@@ -12,6 +12,7 @@ import { repeatPlanOf, textOfRepeatPlan } from "./repeats/plan.ts";
 import { sickPlanOf, textOfPlan } from "./sick/plan.ts";
 import { signalPlanOf, textOfSignalPlan } from "./signals/plan.ts";
 import { streamPlanOf, textOfStreamPlan } from "./streams/plan.ts";
+import { tenantPlanOf, textOfTenantPlan } from "./tenants/plan.ts";
 import { type ScenarioName, type Verdict, verdictOf } from "./verdict.ts";
 
 interface Scenario {
@@ -63,5 +64,9 @@ export const SCENARIOS: Readonly<Record<ScenarioName, Scenario>> = {
   streams: {
     characterOf: (seed) => textOfStreamPlan(streamPlanOf(seed)),
     run: async (seed, lines) => (await import("./streams/run.ts")).runStreams(seed, lines),
+  },
+  tenants: {
+    characterOf: (seed) => textOfTenantPlan(tenantPlanOf(seed)),
+    run: async (seed, lines) => (await import("./tenants/run.ts")).runTenants(seed, lines),
   },
 };

@@ -16,6 +16,7 @@ export const SCENARIO_NAMES = [
   "sick",
   "signals",
   "streams",
+  "tenants",
 ] as const;
 
 export type ScenarioName = typeof SCENARIO_NAMES[number];

@@ -19,6 +19,7 @@ import { SCHEDULE_MUTATIONS } from "./schedule_mutations.ts";
 import { SIGNAL_MUTATIONS } from "./signal_mutations.ts";
 import { STORE_MUTATIONS, WIRE_MUTATIONS } from "./store_mutations.ts";
 import { STREAM_MUTATIONS } from "./stream_mutations.ts";
+import { TENANT_MUTATIONS } from "./tenant_mutations.ts";
 import { WAIT_MUTATIONS } from "./wait_mutations.ts";
 
 /** The list, without repeated names. */
@@ -43,4 +44,5 @@ export const MUTATIONS: readonly Mutation[] = [
   ...SIGNAL_MUTATIONS,
   ...REPEAT_MUTATIONS,
   ...REPAIR_MUTATIONS,
+  ...TENANT_MUTATIONS,
 ];

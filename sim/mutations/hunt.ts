@@ -33,6 +33,8 @@ export async function hunt(
       ? await (await import("../repeats/run.ts")).runRepeats(seed, 0, mutation)
       : mutation.repairs
       ? await (await import("../repairs/run.ts")).runRepairs(seed, 0, mutation)
+      : mutation.tenants
+      ? await (await import("../tenants/run.ts")).runTenants(seed, 0, mutation)
       : mutation.places
       ? await (await import("../places/run.ts")).runPlaces(seed, 0, mutation)
       : await run(seed, { mutation, cluster, collects });

@@ -51,6 +51,8 @@ export interface Mutation {
   readonly repeats?: boolean;
   /** True: only the runs of repairs can reveal it. Those take the same parts too. */
   readonly repairs?: boolean;
+  /** True: only the runs of tenants can reveal it. Those take the same parts too. */
+  readonly tenants?: boolean;
   /** True: only the runs of places can reveal it. Those take no other part than `behaviour`. */
   readonly places?: boolean;
   /** Breaks the requests that a gateway gets, or its responses. */

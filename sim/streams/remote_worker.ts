@@ -21,7 +21,7 @@ const LEASE_MS = 3_000;
 const POLL_WAIT_MS = 4_000;
 const PATIENCE_MS = 2_000;
 const BACKOFF_MS = 200;
-const CONCURRENCY = 4;
+export const WORKER_SLOTS = 4;
 
 export interface RemoteWorkerOptions {
   readonly id: string;
@@ -101,8 +101,10 @@ export class RemoteWorker {
   async #poll(): Promise<never> {
     const kept = new KeptHistories(this.#clock, 0);
     for (;;) {
-      while (this.#attempts.running >= CONCURRENCY) await delay(BACKOFF_MS, { clock: this.#clock });
-      const free = CONCURRENCY - this.#attempts.running;
+      while (this.#attempts.running >= WORKER_SLOTS) {
+        await delay(BACKOFF_MS, { clock: this.#clock });
+      }
+      const free = WORKER_SLOTS - this.#attempts.running;
       const poll = { number: this.#finishedPoll + 1, free, waitMs: POLL_WAIT_MS };
       const answer = await this.#send(
         `"poll":${JSON.stringify(poll)}`,

@@ -27,7 +27,7 @@ import type { VirtualTime } from "../world/virtual_time.ts";
 import type { WallClock } from "../world/wall_clock.ts";
 
 export const SHARDS = 6;
-const SLOTS = 8;
+export const SLOTS = 8;
 /** How long a node that stops waits for its interrupted attempts, ms. */
 const INTERRUPT_MS = 500;
 

@@ -8,6 +8,7 @@ import { REPAIR_CHECKER } from "../../sim/repairs/run.ts";
 import { REPEAT_CHECKER } from "../../sim/repeats/run.ts";
 import { SIGNAL_CHECKER } from "../../sim/signals/run.ts";
 import { STREAM_CHECKER } from "../../sim/streams/run.ts";
+import { TENANT_CHECKER } from "../../sim/tenants/run.ts";
 
 /** Every broken build must be caught within so many seeds. */
 const SEEDS_MAX = 200;
@@ -24,6 +25,7 @@ for (const mutation of MUTATIONS) {
       SIGNAL_CHECKER,
       REPEAT_CHECKER,
       REPAIR_CHECKER,
+      TENANT_CHECKER,
       ...PLACE_CHECKERS,
     ];
     assert.ok(checkers.includes(caught.failure.checker), caught.failure.checker);
