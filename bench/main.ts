@@ -34,6 +34,7 @@ import { measureScale } from "./application/scale.ts";
 import { measureRestart, measureSize } from "./application/size.ts";
 import { measureSqlLag } from "./application/sql_lag.ts";
 import { measureStreams } from "./application/streams.ts";
+import { measureTenants } from "./application/tenants.ts";
 import { measureThrottled } from "./application/throttled.ts";
 import {
   measureBesideRestate,
@@ -105,6 +106,8 @@ const BENCHMARKS: Readonly<Record<string, (options: BenchOptions) => Promise<str
   "streams": measureStreams,
   /** 12,000 tenants that have reached their rate limit, on three nodes. */
   "throttled": measureThrottled,
+  /** Limits over all queues: beside a backlog, with 100,000 tenants, and without any beside the commit of `--against`. */
+  "tenants": measureTenants,
   /** How late the first jobs of a new node start. */
   "lag": (options) => measureLag(options, 3_000),
   /** The same after ten idle minutes, for each program and pair. */

@@ -67,6 +67,7 @@ const PROGRAMS = {
   "workflow-handlers/workflows": "application/program/workflow_handlers.ts",
   "width_test_file": "width/program/test_file.ts",
   "size": "application/program/size_main.ts",
+  "tenants": "application/program/tenants_main.ts",
 } as const;
 
 /** Packs and installs the package, unless the installed one is of the same sources, and builds the programs. */
