@@ -25,6 +25,7 @@ const [FEW_TENANTS, MANY_TENANTS] = [1_000, 100_000];
 /** A new node's reads of limits are counted until it has run a job of so many tenants. */
 const FIRST_TENANTS = 100;
 const ROUND_JOBS = 20_000;
+const TENANT_IDS = /[0-9a-f]{32}(?=\/tenant@)/g;
 
 const RATE_FIGURES: Figures<Run> = {
   "jobs/s": ({ rate }) => rate,
@@ -185,7 +186,7 @@ async function watchReads({ redisPorts: [port] = [] }: Store) {
   await output.next(); // OK
   const ids = new Set<string>();
   const reading = (async () => {
-    for await (const line of output) line.match(/\w+\/tenant@/g)?.forEach((id) => ids.add(id));
+    for await (const line of output) line.match(TENANT_IDS)?.forEach((id) => ids.add(id));
   })();
   const stop = async () => {
     await monitor[Symbol.asyncDispose]();

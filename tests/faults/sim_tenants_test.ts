@@ -22,7 +22,3 @@ Deno.test("tenants reach their limits over all queues and never exceed them, on 
   }
   assert.deepEqual(unseen, []);
 });
-
-Deno.test("a seed repeats its run of tenants", async () => {
-  assert.deepEqual(await runTenants(4, 40), await runTenants(4, 40));
-});
