@@ -167,7 +167,7 @@ function jobsRoutes(services: GatewayServices, parts: ApiParts): Route[] {
     ...queueRoutes({
       pausesOf: pausesOf(services, clock),
       configuredOf: parts.configuredQueue,
-      namespaces: parts.settings.namespaces,
+      node: parts.settings,
     }),
   ];
 }

@@ -2,7 +2,7 @@
  * QueueLimitsText: the limits of a queue in words.
  *
  * Invariant: cli.QL1. "Any number" and "no rate limit" are never said of jobs to which such a limit applies, be it that
- * of their queue, their key or their namespace.
+ * of their queue, their key, their tenant or their namespace.
  * @module
  */
 
@@ -23,6 +23,7 @@ export interface QueueLimitsAnswer extends LimitsAnswer {
   readonly perKey: LimitsAnswer & { readonly ordered?: boolean; readonly inherit?: boolean };
   readonly keys?: Readonly<Record<string, LimitsAnswer>>;
   readonly namespaceSlots?: Readonly<Record<string, number>>;
+  readonly hasTenantLimits?: boolean;
 }
 
 /** Every limit on one line, but single keys only by their number. `hasKeyLines`: {@link keyLines} follow it. */
@@ -33,11 +34,14 @@ export function allLimitsText(queue: QueueLimitsAnswer, { hasKeyLines = false } 
     ...isLimited(each) ? [`each key: ${orderText(queue)}${setText(each)}`] : [],
     ...count === 0 ? [] : [`own limits for ${count} ${count === 1 ? "key" : "keys"}`],
   ];
-  const ofNamespaces = Object.entries(namespaceSlots)
-    .map(([name, slots]) => `namespace ${name}: at most ${slots} at once`);
-  const hasOthers = ofKeys.length + ofNamespaces.length > 0;
+  const wider = [
+    ...Object.entries(namespaceSlots)
+      .map(([name, slots]) => `namespace ${name}: at most ${slots} at once`),
+    ...queue.hasTenantLimits ? ["limits of tenants (orrery tenant limits)"] : [],
+  ];
+  const hasOthers = ofKeys.length + wider.length > 0;
   const own = hasOthers ? setText(queue) : wholeText(queue); // (cli.QL1)
-  const text = [own, ...hasKeyLines ? [] : ofKeys, ...ofNamespaces].filter((one) => one !== "")
+  const text = [own, ...hasKeyLines ? [] : ofKeys, ...wider].filter((one) => one !== "")
     .join("; ") || "only the limits below";
   return weight === undefined ? text : `${text}; weight ${weight}`;
 }
@@ -45,7 +49,7 @@ export function allLimitsText(queue: QueueLimitsAnswer, { hasKeyLines = false } 
 /** A line for each key in general, and one for each that has limits of its own. */
 export function keyLines(queue: QueueLimitsAnswer): string[] {
   const { perKey, keys = {}, namespaceSlots } = queue;
-  const hasWiderLimit = isLimited(queue) || namespaceSlots !== undefined;
+  const hasWiderLimit = isLimited(queue) || namespaceSlots !== undefined || queue.hasTenantLimits;
   const text = (own?: LimitsAnswer) => {
     const limits = keyLimits(queue, own);
     const told = hasWiderLimit ? setText(limits) || "only the limits above" : wholeText(limits); // (cli.QL1)

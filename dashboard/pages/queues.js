@@ -177,6 +177,7 @@ function limits(settings) {
     limitedKeys > 0 && el("div", {}, `Own limits for ${many(limitedKeys, "tenant")}`),
     ...Object.entries(namespaceSlots)
       .map(([name, slots]) => el("div", {}, `Namespace ${name}: ${count(slots)} at once`)),
+    settings.hasTenantLimits && el("div", {}, link("/tenants", "Tenants' limits")),
   ];
   return [
     all.some(Boolean) ? all : el("span", { class: "muted" }, "no limit"),

@@ -186,7 +186,10 @@ function row({ queue, key, own, ...counts }, { pauses, cut, reload }) {
     return el("span", { class: "muted" }, usual === null ? shared : `${text(usual)} (default)`);
   };
   /** @param {unknown} value */
-  const ofQueue = (value) => value === null ? undefined : "the queue's";
+  const ofQueue = (value) => {
+    if (value !== null) return "the queue's";
+    return queue.hasTenantLimits ? "see the page Tenants" : undefined;
+  };
   /** @param {string} verb */
   const named = (verb) => ({ "aria-label": `${verb} of ${key} in ${queue.name}` });
   const remove = () =>

@@ -10,6 +10,7 @@ const LIMITS: Fields = { concurrency: true, rate: plain("limit per burst") };
 
 const QUEUE: Fields = {
   ...plain("name paused pausedUntil hasHold cooldownUntil pausedBy weight limitsFrom"),
+  hasTenantLimits: true,
   ...LIMITS,
   perKey: { ...LIMITS, ...plain("ordered inherit") },
   keys: { [EACH]: LIMITS },

@@ -73,7 +73,7 @@ interface QueueParts {
   readonly pausesOf: ServiceOf;
   /** The settings that a queue has without stored ones. */
   readonly configuredOf: (name: string) => QueueSettings;
-  readonly namespaces: NodeSettings["namespaces"];
+  readonly node: Pick<NodeSettings, "namespaces" | "tenants">;
 }
 
 /** The routes. A queue that nobody has set or used has the default settings. */
@@ -88,7 +88,7 @@ export function queueRoutes(parts: QueueParts): Route[] {
   ];
 }
 
-function listRoute({ pausesOf, configuredOf, namespaces }: QueueParts): Route {
+function listRoute({ pausesOf, configuredOf, node }: QueueParts): Route {
   return route({
     method: "GET",
     path: "/queues",
@@ -105,6 +105,7 @@ function listRoute({ pausesOf, configuredOf, namespaces }: QueueParts): Route {
       const byName = new Map(known.map((settings) => [settings.name, settings]));
       const patterns = pausedPatterns(known, pauses);
       const timed = pauses.timed("queue");
+      const withTenantLimits = patternsWithTenantLimits(known, node);
       const names = new Set([...byName.keys(), ...counts.keys(), ...timed.map(({ name }) => name)]);
       const queues = [];
       for (const name of [...names].sort()) {
@@ -115,14 +116,14 @@ function listRoute({ pausesOf, configuredOf, namespaces }: QueueParts): Route {
         const inUse = settings.rate === null
           ? counted
           : await jobs.queueUse(settings, counted.running);
-        queues.push(view(settings, { inUse, patterns, timed, configured, namespaces }));
+        queues.push(view(settings, { inUse, patterns, timed, configured, node, withTenantLimits }));
       }
       return { queues, paused: pausesView(patterns) };
     },
   });
 }
 
-function getRoute({ pausesOf, configuredOf, namespaces }: QueueParts): Route {
+function getRoute({ pausesOf, configuredOf, node }: QueueParts): Route {
   return route({
     method: "GET",
     path: "/queue/{name}",
@@ -134,12 +135,12 @@ function getRoute({ pausesOf, configuredOf, namespaces }: QueueParts): Route {
     responses: { 200: { description: "The settings", schema: queueResponseSchema } },
     handle: async ({ params: { name } }, caller) => {
       const [{ jobs }, pauses, configured] = [caller, pausesOf(caller), configuredOf(name)];
-      return await currentView(await jobs.queue(name), { jobs, pauses, configured, namespaces });
+      return await currentView(await jobs.queue(name), { jobs, pauses, configured, node });
     },
   });
 }
 
-function setRoute({ pausesOf, configuredOf, namespaces }: QueueParts): Route {
+function setRoute({ pausesOf, configuredOf, node }: QueueParts): Route {
   return route({
     method: "PUT",
     path: "/queue/{name}",
@@ -172,7 +173,7 @@ function setRoute({ pausesOf, configuredOf, namespaces }: QueueParts): Route {
         ? now
         : await jobs.setQueue(hasLimits ? update : { ...update, only: "pause" });
       if (paused === false) await pauses.pauseQueues(name, 0);
-      const answer = await currentView(settings, { jobs, pauses, configured, namespaces });
+      const answer = await currentView(settings, { jobs, pauses, configured, node });
       const isDetached = now.followsConfiguration && answer.limitsFrom === "store";
       const texts = [
         ...isDetached ? [detachWarning(settings, configured)] : answer.warnings ?? [],
@@ -191,7 +192,7 @@ function controlWarning(queue: string): string {
     "no ping, and running workers hear of no revocation; pausing all queues would spare it";
 }
 
-function resetRoute({ pausesOf, configuredOf, namespaces }: QueueParts): Route {
+function resetRoute({ pausesOf, configuredOf, node }: QueueParts): Route {
   return route({
     method: "POST",
     path: "/queue/{name}/reset",
@@ -215,7 +216,7 @@ function resetRoute({ pausesOf, configuredOf, namespaces }: QueueParts): Route {
       if (lateOrder !== null) return lateOrder;
       const settings = dryRun ? before : await jobs.setQueue({ ...configured, only: "reset" });
       const changes = resetChanges(before, configured);
-      return { ...await currentView(settings, { jobs, pauses, configured, namespaces }), changes };
+      return { ...await currentView(settings, { jobs, pauses, configured, node }), changes };
     },
   });
 }
@@ -262,6 +263,14 @@ function pausedPatterns(known: readonly QueueSettings[], pauses: PauseService): 
   return [...new Set([...endless.map(({ name }) => name), ...timed])].sort();
 }
 
+function patternsWithTenantLimits(
+  known: readonly QueueSettings[],
+  { tenants = UNLIMITED }: QueueParts["node"],
+): string[] {
+  const stored = known.filter((one) => one.tenants !== undefined).map(({ name }) => name);
+  return tenants.concurrency === null && tenants.rate === null ? stored : [queuePattern()];
+}
+
 function pausesView(patterns: readonly string[]): z.output<typeof pausesSchema> {
   return {
     all: patterns.includes(queuePattern()),
@@ -271,11 +280,11 @@ function pausesView(patterns: readonly string[]): z.output<typeof pausesSchema> 
 
 async function currentView(
   settings: QueueSettings,
-  { jobs, pauses, configured, namespaces }: {
+  { jobs, pauses, configured, node }: {
     readonly jobs: JobService;
     readonly pauses: PauseService;
     readonly configured: QueueSettings;
-    readonly namespaces: QueueParts["namespaces"];
+    readonly node: QueueParts["node"];
   },
 ) {
   const [inUse, known] = await Promise.all([
@@ -287,7 +296,8 @@ async function currentView(
     patterns: pausedPatterns(known, pauses),
     timed: pauses.timed("queue"),
     configured,
-    namespaces,
+    node,
+    withTenantLimits: patternsWithTenantLimits(known, node),
   });
 }
 
@@ -314,9 +324,10 @@ function changed(now: QueueSettings, asked: z.output<typeof queueSettingsSchema>
 
 function view(
   settings: QueueSettings,
-  { inUse, patterns, timed, configured, namespaces }: {
+  { inUse, patterns, timed, configured, node, withTenantLimits }: {
+    readonly withTenantLimits: readonly string[];
     readonly configured: QueueSettings;
-    readonly namespaces: QueueParts["namespaces"];
+    readonly node: QueueParts["node"];
     readonly inUse: QueueUse;
     readonly patterns: readonly string[];
     readonly timed: readonly TimedPause[];
@@ -324,7 +335,7 @@ function view(
 ): z.output<typeof queueResponseSchema> {
   const { name, paused, weight, perKey } = settings;
   const keys = Object.entries(settings.keys ?? {}).map(([key, own]) => [key, limitsView(own)]);
-  const shared = Object.entries(namespaces)
+  const shared = Object.entries(node.namespaces)
     .flatMap(([one, { slots }]) => slots !== null && covers([one], name) ? [[one, slots]] : []);
   const pausedBy = patternOver(patterns, name);
   const warning = overrideWarning(settings, configured);
@@ -350,6 +361,7 @@ function view(
     },
     ...(keys.length > 0 && { keys: Object.fromEntries(keys) }),
     ...(shared.length > 0 && { namespaceSlots: Object.fromEntries(shared) }),
+    ...(patternOver(withTenantLimits, name) !== undefined && { hasTenantLimits: true }),
     inUse,
     ...(isSetByConfiguration(configured) &&
       { limitsFrom: settings.followsConfiguration ? "configuration" : "store" }),

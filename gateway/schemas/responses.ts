@@ -73,6 +73,9 @@ export const queueResponseSchema = z.strictObject({
       "The `slots` of the namespaces that it is in, by their names: how many jobs of all their " +
       "queues may run at once. Absent if none has that limit.",
   }),
+  hasTenantLimits: z.boolean().optional().meta({
+    description: "True if tenants have limits over all queues, or over a namespace that it is in.",
+  }),
   inUse: z.strictObject({
     running: z.int().meta({ description: "Attempts running across all nodes." }),
     starts: z.int().nullable().meta({

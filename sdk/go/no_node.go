@@ -26,6 +26,7 @@ var answerMembers = map[string]string{
 	"key":      "keys scopes",
 	"handler":  "handlers pauses",
 	"worker":   "workers pauses",
+	"tenant":   "limitsFrom pauses",
 }
 
 // isPage tells whether a success isn't a node's, as a maintenance page in HTML or JSON.

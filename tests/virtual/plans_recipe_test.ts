@@ -72,6 +72,7 @@ Deno.test("the configured limits apply where the API has set none", async () => 
   const { client: { tenants }, orrery } = await start({ tenants: { concurrency: 2, rate } });
   const configured = "concurrency 2 (cluster.json), rate 9/hour (cluster.json)";
   assert.equal(await orrery("tenant default"), `0 each tenant in all queues  ${configured}`);
+  assert.match(await orrery("queues"), /\ndefault .*limits of tenants/);
   const stored = await tenants.putDefault({ concurrency: "none" });
   assert.deepEqual([stored.concurrency, stored.rate], [null, rate]);
   assert.match(stored.warnings!.join(), /tenants.concurrency of cluster.json doesn't apply/);
@@ -81,7 +82,9 @@ Deno.test("the configured limits apply where the API has set none", async () => 
 
 Deno.test("the command line sets, lists and removes a tenant's limits", async () => {
   const { orrery } = await start();
+  assert.match(await orrery("queue mail"), /any number at once/);
   await orrery("tenant default --concurrency 2 --rate 5/second --burst 1");
+  assert.doesNotMatch(await orrery("queue mail"), /any number|no rate limit/);
   assert.match(
     await orrery("tenant limit a/b --concurrency 7 --rate none"),
     /^0 a\/b in all queues {2}concurrency 7 \(its own\), rate none \(its own\)\nin use {2}0 running/,

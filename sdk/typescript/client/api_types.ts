@@ -3675,6 +3675,8 @@ export interface components {
             readonly namespaceSlots?: {
                 readonly [key: string]: number;
             };
+            /** @description True if tenants have limits over all queues, or over a namespace that it is in. */
+            readonly hasTenantLimits?: boolean;
             readonly inUse: {
                 /** @description Attempts running across all nodes. */
                 readonly running: number;

@@ -17,6 +17,7 @@ export const MEMBERS: Readonly<Record<string, string>> = {
   key: "keys scopes",
   handler: "handlers pauses",
   worker: "workers pauses",
+  tenant: "limitsFrom pauses",
 };
 
 /** Tells whether a node may have answered a request for `path` with that JSON. */

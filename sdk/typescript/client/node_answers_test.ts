@@ -31,7 +31,16 @@ Deno.test("every success of the API counts as a node's", async () => {
 });
 
 Deno.test("other JSON doesn't, whatever follows the route's first word", () => {
-  for (const path of ["/job", "/jobs?state=failed", "/job/a/logs", "/queues/pause", "/flow"]) {
+  for (
+    const path of [
+      "/job",
+      "/jobs?state=failed",
+      "/job/a/logs",
+      "/queues/pause",
+      "/flow",
+      "/tenant/a",
+    ]
+  ) {
     for (const body of [null, "id", [], {}, { status: "ok", data: { id: "a" } }]) {
       assert.ok(!isNodeAnswer(path, body), `${path} ${JSON.stringify(body)}`);
     }

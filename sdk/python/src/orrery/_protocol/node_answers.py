@@ -10,6 +10,7 @@ _MEMBERS = {
     "key": "keys scopes",
     "handler": "handlers pauses",
     "worker": "workers pauses",
+    "tenant": "limitsFrom pauses",
 }
 """By the first word of a route, in the singular: each of its answers has one of these members."""
 
