@@ -90,7 +90,7 @@ export function editTenant(tenant) {
   const query = { namespace: tenant.namespace };
   const title = `${isNew ? "Limit a tenant" : `Limits of ${tenant.key}`} in ${placeOf(tenant)}`;
   return formDialog(title, {
-    text: `They also apply to its waiting jobs. An empty limit ${
+    text: `Limits also apply to its waiting jobs. An empty limit ${
       isNew ? "stays as it is" : "is the default"
     }.`,
     fields: [

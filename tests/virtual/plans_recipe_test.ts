@@ -37,7 +37,8 @@ async function start(config: Record<string, unknown> = {}) {
     config: { node: { slots: 20 }, ...config },
     startMs: Date.parse("2027-01-10T12:00:00Z"),
   });
-  const time = new TimeKeeper(world, { patienceMs: 20_000 });
+  // The handlers wait only for the virtual clock.
+  const time = new TimeKeeper(world, { patienceMs: 1 });
   const send: typeof fetch = (input, init) => time.fetch(new Request(input, init));
   await time.pass("1s");
   return {
