@@ -4,7 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { until } from "./program.ts";
-import { type Action, FAIL, outcomes, say, type Scene, UNTIL_STOPPED } from "./scene.ts";
+import { type Action, FAIL, KEYS, outcomes, say, type Scene, UNTIL_STOPPED } from "./scene.ts";
 
 const HOUR_MS = 3_600_000;
 
@@ -67,7 +67,7 @@ export const OPTION_CASES: Record<string, (scene: Scene) => Promise<void>> = {
   },
 
   async "options: a tenant's limits are set, read and removed"(scene) {
-    const client = scene.client();
+    const client = scene.client({ key: KEYS.admin });
     const tenant = `${scene.queue}/../a+b@c`;
     const ask = async (call: string, more = {}) => {
       const { ok } = await client.call({ call, tenant, ...more });

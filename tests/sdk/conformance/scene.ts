@@ -12,6 +12,7 @@ import { Program, until } from "./program.ts";
 
 /** API keys: one that may read and write, one that may only work, and one that sees no values. */
 export const KEYS = {
+  admin: "conformance-admin-key",
   user: "conformance-user",
   worker: "conformance-worker",
   observer: "conformance-observer",

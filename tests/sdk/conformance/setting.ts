@@ -15,6 +15,7 @@ const keys = [
   { name: "worker", sha256: hashOfKey(KEYS.worker), scopes: ["work"] },
 ];
 const observer = { name: "observer", sha256: hashOfKey(KEYS.observer), scopes: ["observe"] };
+const admin = { name: "admin", sha256: hashOfKey(KEYS.admin), scopes: ["read", "admin"] };
 
 /** The options of a cluster that accepts the keys of the scenes. */
 export const WITH_KEYS = { key: KEYS.user, config: { security: { keys } } };
@@ -22,7 +23,7 @@ export const WITH_KEYS = { key: KEYS.user, config: { security: { keys } } };
 /** Starts two nodes, and waits until they have shared the shards. */
 export async function startCluster(): Promise<ClusterRig> {
   await using owned = new AsyncDisposableStack();
-  const config = { security: { keys: [...keys, observer] } };
+  const config = { security: { keys: [...keys, observer, admin] } };
   const rig = owned.use(await ClusterRig.start(["a", "b"], { ...WITH_KEYS, config }));
   await rig.untilBalanced();
   owned.move();
