@@ -26,7 +26,12 @@ export const RESUMPTION: Row = {
   async orrery(app: App, steps) {
     const payload = { steps, sleeps: SLEEPS };
     const jobs = await Promise.all(range(AT_ONCE, () => app.client.submit("history", payload)));
-    for (const job of jobs) await untilCount(1, async () => (await job.get()).waitingFor ? 1 : 0);
+    for (const job of jobs) {
+      await untilCount(1, async () => {
+        const { state, waitingFor = [] } = await job.get();
+        return state === "scheduled" ? waitingFor.length : 0;
+      });
+    }
     return async () => {
       await Promise.all(jobs.map(async (job) => {
         await job.signal("go");
