@@ -16,6 +16,11 @@ const oneTest = (load: string) =>
   `${COUNT}
 const { client } = (${load}("orrery/testing")).createTestNode();
 client.submit("noop").then((job) => job.result()).then(() => console.log([...loaded].join("\\n")));`;
+/** Zod calls this hook for each schema and each check that it builds. */
+const SCHEMAS = `let built = 0;
+globalThis.__zod_globalConfig = { postProcessor: () => built++ };
+const { client } = require("orrery/testing").createTestNode();
+client.submit("noop").then((job) => job.result()).then(() => console.log(String(built)));`;
 /** What a test shares with the package's other modules, and with the application's zod. */
 const SHARED = `import assert from "node:assert/strict";
 import { z } from "zod";
@@ -61,6 +66,10 @@ export async function checkBundledTestNode(
       ]);
     });
   }
+  await test.step("a test builds few of the node's schemas", async () => {
+    const built = Number(await run("node", "--input-type=commonjs", "--eval", SCHEMAS));
+    assert.ok(built > 0 && built <= 3_000, `${built} schemas`);
+  });
   await test.step("a test node shares the client's classes, and leaves the user's zod alone", async () => {
     await Deno.writeTextFile(`${dir}/shared.mjs`, SHARED);
     await run("node", "shared.mjs");

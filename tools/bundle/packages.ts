@@ -26,21 +26,23 @@ async function usedOfZod(): Promise<Set<string>> {
 }
 
 /**
- * Zod for a test node: only the quarter that it uses, which esbuild can't find behind the export `z`. It compiles no
- * schemas, because that only pays after thousands of requests. The user's own zod is another copy, and stays whole.
+ * Zod for a test node: only the quarter that it uses, which esbuild can't find behind the export `z`. It builds a schema
+ * at its first use, and compiles none, because that only pays after thousands of requests. The user's own zod is another
+ * copy, and stays whole.
  */
 export const SMALL_ZOD: esbuild.Plugin = {
   name: "small zod",
   setup(build) {
     build.onResolve(
       { filter: /^zod$/, namespace: "file" },
-      ({ path, resolveDir }) => ({ path, namespace: "small", pluginData: resolveDir }),
+      ({ path }) => ({ path, namespace: "small" }),
     );
-    build.onLoad({ filter: /^zod$/, namespace: "small" }, async ({ pluginData }) => {
+    build.onLoad({ filter: /^zod$/, namespace: "small" }, async () => {
       const members = [...await usedOfZod()]
         .map((name) => `${name}: ${name === "compile" ? "(schema) => schema" : `all.${name}`}`);
-      const contents = `import * as all from "zod"; export const z = { ${members.join(", ")} };`;
-      return { contents, resolveDir: pluginData };
+      const contents = `import * as all from "zod"; import { deferredZod } from "./deferred_zod.ts";
+        export const z = deferredZod({ ${members.join(", ")} });`;
+      return { contents, resolveDir: import.meta.dirname! };
     });
   },
 };
