@@ -159,5 +159,5 @@ export function outcomeOf(wait: EndedWait): WaitOutcome {
     ? { signalKey: "" }
     : wait.strict && { signalKey: keyOf(wait.name) ?? "" };
   const byKey = wait.byKey && { byKey: wait.byKey };
-  return { ...refOf(wait), ...strict, ...byKey, result: wait.result, error: wait.error };
+  return Object.assign(refOf(wait), strict, byKey, { result: wait.result, error: wait.error });
 }

@@ -11,7 +11,7 @@ import {
   waitId,
   type WaitKind,
 } from "../../actors/job/attempt/waits.ts";
-import { Map } from "../attempt/primordials.ts";
+import { Map, Object } from "../attempt/primordials.ts";
 import type { StoredTry } from "../steps/step_history.ts";
 import { keyOf, withoutKey } from "../../actors/job/attempt/keys.ts";
 
@@ -46,10 +46,9 @@ export function entriesOf(tries: readonly StoredTry[], waits: StoredWaits | unde
     ),
   );
   const lines = [
-    ...tries.filter(({ name }) => !isMarker(name)).map(({ name, turn, step }) => ({
-      ...step,
-      id: waitId({ kind: "step", name, turn }),
-    })),
+    ...tries.filter(({ name }) => !isMarker(name)).map(({ name, turn, step }) =>
+      Object.assign({}, step, { id: waitId({ kind: "step", name, turn }) })
+    ),
     ...ended.map(({ id, position }) => ({ id, position, again: id === "" })),
   ].sort((one, other) => one.position - other.position);
   const lastAt = new Map(lines.map(({ id, position }) => [id, position]));
@@ -65,16 +64,23 @@ export function entriesOf(tries: readonly StoredTry[], waits: StoredWaits | unde
       if (!("backoffMs" in line)) optionalUpTo = Math.max(optionalUpTo, last - 1);
     } else if (!("nested" in line) && !inner.has(id)) {
       const use = useOf(id);
-      const isOptional = position <= optionalUpTo || accepted.includes(changeOf(use));
+      const isOptional = position <= optionalUpTo ||
+        accepted.length > 0 && accepted.includes(changeOf(use));
       const isDone = use.kind === "step" && !("error" in line);
       if (use.kind === "sleep" && use.name.endsWith(BACKOFF)) continue;
-      entries.push({ ...use, id, key: keyOf(use.name), position, isOptional, isDone });
+      // V8 is slow to add fields to an object that begins with a spread.
+      entries.push({ id, key: keyOf(use.name), position, isOptional, isDone, ...use });
     }
   }
   return entries;
 }
 
 export function useOf(id: string): Use {
-  const [kind, turn, ...name] = id.split(":");
-  return { kind: kind as Use["kind"], turn: Number(turn), name: name.join(":") };
+  const turnAt = id.indexOf(":") + 1;
+  const nameAt = id.indexOf(":", turnAt) + 1;
+  return {
+    kind: id.slice(0, turnAt - 1) as Use["kind"],
+    turn: Number(id.slice(turnAt, nameAt - 1)),
+    name: id.slice(nameAt),
+  };
 }

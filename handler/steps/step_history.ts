@@ -9,7 +9,7 @@
  */
 import { isMarker, type StepTry, type StoredWaits } from "../../actors/job/attempt/waits.ts";
 import type { KeptStep, StepEffects } from "../../actors/job/attempt/attempt.ts";
-import { Map } from "../attempt/primordials.ts";
+import { Map, Object } from "../attempt/primordials.ts";
 
 /** The last try of a use. */
 export interface StoredStep extends Omit<StepEffects, "position" | "try"> {
@@ -78,7 +78,12 @@ export class StepHistory {
       const before = uses.kept.get(turn);
       const hasBackoff = effects.backoffMs !== undefined;
       const failures = hasBackoff ? (before?.failures ?? 0) + 1 : 0;
-      const step = { ...effects, result, position, tries: effects.try ?? 1, failures };
+      const step = Object.assign({}, effects, {
+        result,
+        position,
+        tries: effects.try ?? 1,
+        failures,
+      });
       if (hasBackoff) uses.backoffs++;
       if (step.tries >= (before?.tries ?? 0)) uses.kept.set(turn, step);
       tries.push({ name, turn, step });

@@ -44,5 +44,5 @@ export function orderOf(attempt: Attempt): AttemptOrder {
 
 function keptStepOf({ name, result, turn, submitted = [], inner = [], ...marks }: Step): KeptStep {
   const calls = submitted.map((call): JobRequestCall => ({ ...call, kind: "submit" }));
-  return [name, result, turn, { ...marks, submitted: calls, inner }];
+  return [name, result, turn, { submitted: calls, inner, ...marks }];
 }
