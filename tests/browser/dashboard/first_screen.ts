@@ -7,7 +7,7 @@ import { faults, type Step, type Visit } from "../../support/dashboard_look.ts";
 /** What the browser of a small phone leaves for a page, pixels. */
 const PHONE = { width: 390, height: 660 };
 const GROUPS = {
-  Work: ["jobs", "queues", "failures", "flows", "pauses"],
+  Work: ["jobs", "queues", "tenants", "failures", "flows", "pauses"],
   Timing: ["schedules", "calendars"],
   Code: ["handlers", "workers"],
   System: ["cluster", "alerts", "connections", "webhooks", "keys"],
