@@ -28,6 +28,7 @@ import type { NodeBrokers, NodeBrokersOptions } from "./node/brokers/node_broker
 import { readCalendars, reloadCalendars } from "./node/calendars.ts";
 import { executorOf } from "./node/executor/node_executor.ts";
 import { checkClusterName, claimClusterName } from "./node/joining/cluster_name.ts";
+import { refuseLimitsBesideOlder } from "./node/joining/configured_limits.ts";
 import { refuseOldMembers } from "./node/joining/old_members.ts";
 import { guardKeylessPort, openCluster } from "./node/joining/open_cluster.ts";
 import { logWhyNotReady } from "./node/joining/readiness_log.ts";
@@ -204,6 +205,7 @@ function readsOf(
     () => alerts.prepare(),
     ...host.firstReads(),
     async () => await cluster?.readVersions(store),
+    async () => cluster && await refuseLimitsBesideOlder(config.tenants, host),
     async () => {
       if (givenPeer(config.node) !== null) return;
       // The node before it may have run without a cluster, and so without limiters.

@@ -12,5 +12,5 @@ export interface NodeSettings {
   readonly workers: { readonly probation: boolean; readonly retryOnProbation: boolean };
   readonly namespaces: Readonly<Record<string, { readonly slots: number | null }>>;
   /** The limits of every tenant in all queues together. */
-  readonly tenants?: RunLimits;
+  readonly tenants: RunLimits;
 }

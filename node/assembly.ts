@@ -6,7 +6,6 @@
 import { IdMaker } from "../runtime/ids.ts";
 import { ActorHost } from "../actors/host_driver.ts";
 import { STORED_KINDS } from "../actors/features.ts";
-import type { NodeSettings } from "../actors/node_settings.ts";
 import type { Quotas } from "../actors/job/quota/quotas_driver.ts";
 import type { JobTemplate, RetryPolicy } from "../actors/job/spec.ts";
 import { requiresAuthentication } from "../config/relations.ts";
@@ -186,7 +185,7 @@ export function assemble(options: AssemblyOptions): Assembly {
     ...targets,
     tenantLimits: actors.tenantLimits,
     queues,
-    settings: config as NodeSettings,
+    settings: config,
     allows: (feature) => versions.allows(feature),
   });
 

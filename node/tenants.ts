@@ -37,7 +37,7 @@ export interface TenantsOptions {
 /** Before the runtime's start. */
 export function applyTenants(options: TenantsOptions): TenantService {
   const { host: { clock, system, nodes }, queues, slots, permits, tenantLimits, allows } = options;
-  const configured = options.settings.tenants ?? UNLIMITED;
+  const configured = options.settings.tenants;
   const runningIn = (pattern: string) => [...slots.takenByTenant(pattern).keys()];
 
   let isLooking = false;

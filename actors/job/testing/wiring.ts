@@ -26,6 +26,7 @@ export const PLAIN_SETTINGS: NodeSettings = {
   jobs: { finishStartedFirst: false },
   workers: { probation: true, retryOnProbation: false },
   namespaces: {},
+  tenants: { concurrency: null, rate: null },
 };
 
 /** A node that has every handler, runs them all itself, and pauses none. */
