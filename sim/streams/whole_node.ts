@@ -40,6 +40,8 @@ export interface WholeNodeOptions {
   readonly cluster: ClusterNodeOptions | null;
   readonly handlersOn: (clock: Clock) => readonly AnyJob[];
   readonly log: Log;
+  /** Further sections of its `cluster.json`. */
+  readonly config?: object;
 }
 
 export class WholeNode {
@@ -56,7 +58,7 @@ export class WholeNode {
     const { life } = this;
     const clock = lifeClock(life, options);
     const log: Log = (...line) => void (life.dead || options.log(...line));
-    const file = { node: { id: claimant.node, slots: SLOTS } };
+    const file = { ...options.config, node: { id: claimant.node, slots: SLOTS } };
     const readFile = () => JSON.stringify(file);
     const loaded = loadConfig({ args: [], env: {}, readFile });
     if (loaded.kind !== "config") throw new Error("the simulated configuration is invalid");

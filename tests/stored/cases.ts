@@ -125,6 +125,13 @@ export function requestCases(receiver: string): Readonly<Record<string, RequestC
       read: (id) => [`/queue/${id}`],
       same: ["paused", "concurrency"],
     },
+    "tenant's limits": {
+      kinds: ["tenant"],
+      body: object({ concurrency: count }, { rate }),
+      request: (id) => `PUT /tenant/${id}`,
+      read: (id) => [`/tenant/${id}`],
+      same: ["concurrency"],
+    },
     "pause with an end": {
       kinds: ["pause"],
       body: fc.constant({ paused: true, for: "1d" }),

@@ -68,6 +68,14 @@ for (
   });
 }
 
+Deno.test("a wait for a job in another queue is refused while the waiter has its tenant's only permit", async () => {
+  const options = { queue: "q", concurrencyKey: "ann" };
+  const { client, run } = waitingNode(resultOf("part", { ...options, queue: "other", delay: 500 }));
+  await client.tenants.put("ann", { concurrency: 1 });
+  assertOneRefusal(await run(1, options), /the 1 that its tenant allows/);
+  assert.deepEqual(await run(1, { ...options, concurrencyKey: "bob" }), [1]);
+});
+
 Deno.test("a wait for a job behind the waiter's ordered key is refused, but not for one with another key", async () => {
   const options = { queue: "q", concurrencyKey: "ann" };
   const { client, run } = waitingNode(resultOf("part", options));
