@@ -28,6 +28,7 @@ import {
   type QueueState,
   type TenantsMessage,
   updatedQueue,
+  withAsked,
 } from "./state.ts";
 
 /** `Snapshot.kind` of a queue's settings. */
@@ -131,7 +132,10 @@ function changed(state: QueueState, message: Message): QueueState {
     return updatedQueue({ ...state, ...update, keys: keysInForce, paused });
   }
   if (update.only === "pause" && !followsConfiguration) return { ...state, paused: update.paused };
-  return updatedQueue({ ...state, ...update, ...(followsConfiguration && { keys: keysInForce }) });
+  const sent = { ...state, ...update, ...(followsConfiguration && { keys: keysInForce }) };
+  if (update.asked === undefined) return updatedQueue(sent);
+  const now = followsConfiguration ? { ...sent, paused } : state;
+  return updatedQueue({ ...withAsked(now, update.asked), keyChanges: update.keyChanges ?? {} });
 }
 
 /** Tells whether two queues have the same settings, apart from their names. */

@@ -43,14 +43,25 @@ export interface QueueState extends QueueLimits {
   readonly followsConfiguration?: true;
 }
 
+type SomeOf<Settings> = { readonly [Name in keyof Settings]?: Settings[Name] | undefined };
+
 /** Changes of the limits of single keys: what is left out stays, null is removed. */
-export type KeyChanges = Readonly<
-  Record<string, { readonly [Name in keyof RunLimits]?: RunLimits[Name] | undefined } | null>
+export type KeyChanges = Readonly<Record<string, SomeOf<RunLimits> | null>>;
+
+/** What a user asks to change: what is left out stays, null is removed. */
+export type AskedSettings = SomeOf<
+  RunLimits & {
+    readonly paused: boolean;
+    readonly weight: number | null;
+    readonly perKey: SomeOf<QueueState["perKey"]> | null;
+  }
 >;
 
 /** New settings. Stored `keys` change only by `keyChanges`, so that changes of different keys at once all count. */
 export type QueueUpdate = QueueState & {
   readonly keyChanges?: KeyChanges;
+  /** With it, stored settings that it doesn't name stay, also those that have changed since the sender read them. */
+  readonly asked?: AskedSettings;
   /** The only way in which stored `pauses` change. With it, all other stored settings stay. */
   readonly pauseChange?: PauseChange;
   /**
@@ -60,11 +71,30 @@ export type QueueUpdate = QueueState & {
   readonly only?: "pause" | "reset";
 };
 
+/** `now` with what was asked for in its place. */
+export function withAsked(now: QueueState, asked: AskedSettings): QueueState {
+  const { paused = now.paused, concurrency = now.concurrency, rate = now.rate, perKey } = asked;
+  const inherit = perKey?.inherit ?? now.perKey.inherit;
+  return {
+    ...now,
+    paused,
+    concurrency,
+    rate,
+    ...(asked.weight !== undefined && { weight: asked.weight ?? 1 }),
+    perKey: perKey === null ? { ...UNLIMITED, inherit: true } : {
+      concurrency: perKey?.concurrency === undefined ? now.perKey.concurrency : perKey.concurrency,
+      rate: perKey?.rate === undefined ? now.perKey.rate : perKey.rate,
+      ...((perKey?.ordered ?? now.perKey.ordered) && { ordered: true }),
+      ...(inherit !== undefined && { inherit }),
+    },
+  };
+}
+
 /** The settings after an update. */
 export function updatedQueue(
   { keys, keyChanges = {}, pauses: before = [], pauseChange, only, ...all }: QueueUpdate,
 ): QueueState {
-  const { followsConfiguration: _, weight = 1, ...settings } = all;
+  const { followsConfiguration: _, asked: _asked, weight = 1, ...settings } = all;
   const { ordered, inherit, ...perKey } = settings.perKey;
   const pauses = pauseChange ? changedPauses(before, pauseChange) : before;
   const rest = {

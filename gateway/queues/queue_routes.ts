@@ -2,11 +2,10 @@
  * Queue: `GET /queues`, `POST /queues/pause|resume`, `GET|PUT /queue/{name}`, `POST /queue/{name}/reset`.
  *
  * Intuition: a PUT changes what it names and leaves the rest, so that pausing a queue does not need
- * to know its concurrency. Two PUTs at once may each miss the other's change of another field: the last
- * one wins, as with any PUT. Changes of different keys' limits all count.
+ * to know its concurrency. The queue's actor applies each, so PUTs of different settings at once all count.
  * @module
  */
-import { LIMITED_KEYS_MAX, UNLIMITED } from "../../actors/limiter/limits.ts";
+import { LIMITED_KEYS_MAX } from "../../actors/limiter/limits.ts";
 import type { NodeSettings } from "../../actors/node_settings.ts";
 import { covers, OWN_PREFIX } from "../../actors/queue/namespaces.ts";
 import { controlKindOfQueue } from "../../actors/queue/own_traffic.ts";
@@ -23,7 +22,7 @@ import {
   patternOver,
   queuePattern,
 } from "../../actors/queue/pauses.ts";
-import { type QueueUpdate, updatedQueue } from "../../actors/queue/state.ts";
+import { type QueueUpdate, updatedQueue, withAsked } from "../../actors/queue/state.ts";
 import type { TimedPause } from "../../actors/timed_pause/state.ts";
 import { z } from "../../deps.ts";
 import { defaultQueueSettings } from "../../services/jobs/queue_settings_cache.ts";
@@ -301,25 +300,11 @@ async function currentView(
   });
 }
 
-/** `now` with what was asked for in its place. */
-function changed(now: QueueSettings, asked: z.output<typeof queueSettingsSchema>): QueueUpdate {
-  const { paused = now.paused, concurrency = now.concurrency, rate = now.rate, perKey } = asked;
-  const inherit = perKey?.inherit ?? now.perKey.inherit;
-  const keys = perKey === null ? { ...UNLIMITED, inherit: true } : {
-    concurrency: perKey?.concurrency === undefined ? now.perKey.concurrency : perKey.concurrency,
-    rate: perKey?.rate === undefined ? now.perKey.rate : perKey.rate,
-    ...((perKey?.ordered ?? now.perKey.ordered) && { ordered: true }),
-    ...(inherit !== undefined && { inherit }),
-  };
-  return {
-    ...now,
-    paused,
-    concurrency,
-    rate,
-    ...(asked.weight !== undefined && { weight: asked.weight ?? 1 }),
-    perKey: keys,
-    ...(asked.keys && { keyChanges: asked.keys }),
-  };
+function changed(
+  now: QueueSettings,
+  { keys, ...asked }: z.output<typeof queueSettingsSchema>,
+): QueueUpdate {
+  return { ...withAsked(now, asked), asked, ...(keys && { keyChanges: keys }) };
 }
 
 function view(
