@@ -32,7 +32,11 @@ const LEFT_OUT: Readonly<Record<string, readonly string[]>> = {
     ...["GET /", "GET /dashboard/settings", "GET /docs", "GET /openapi.json", "GET /jobs before"],
     ...["GET /sign-in", "GET /sign-in/callback", "POST /sign-out"],
   ],
-  "for the dashboard's pages of a fan-out": ["GET /jobs idPrefix", "GET /jobs tookAtLeast"],
+  "for the dashboard's pages of a fan-out": [
+    "GET /jobs idPrefix",
+    "GET /jobs idCount",
+    "GET /jobs tookAtLeast",
+  ],
   "it has no effect": ["POST /jobs/retry keepTime", "POST /job/{id}/retry keepTime"],
   "for workers": ["POST /work", "GET /replays", "POST /replays"],
   "for client libraries": [

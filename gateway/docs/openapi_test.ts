@@ -183,7 +183,7 @@ Deno.test("numbers and flags in a query have their types, and the bounds that th
       if (schema.type !== "integer" || body !== undefined) continue;
       numbers++;
       const { minimum = NaN, maximum = NaN } = schema;
-      const others = line.endsWith("/parents") ? "&job=a" : "";
+      const others = line.endsWith("/parents") ? "&job=a" : name === "idCount" ? "&idPrefix=a" : "";
       const refusals = [];
       for (const value of [minimum - 1, minimum, maximum, maximum + 1]) {
         refusals.push((await outcomeOf(`${line}?${name}=${value}${others}`)).status === 400);
