@@ -148,6 +148,12 @@ export class Slots {
     return this.#queues.taken.keys().filter(isTenantLane);
   }
 
+  /** The queue and the lanes of its keys, as far as slots are taken in them. Cost: O(slots). */
+  busyIn(line: string): string[] {
+    if (this.takenIn(line) === 0) return [];
+    return this.#queues.taken.keys().filter((name) => laneWithoutKey(name) === line);
+  }
+
   /** Slots taken in the queues of a pattern, by tenants' lanes, whether it has limits or not. Cost: O(slots). */
   takenByTenant(pattern: string): ReadonlyMap<string, number> {
     const counts = new Map<string, number>();

@@ -130,7 +130,9 @@ export function hostActors(options: ActorsOptions): NodeActors {
     slots: slots.forWorkers(),
     recount: async (lane) => {
       if (tenantLimits.hasAny) await tenantLimits.know(slots.tenantsOf(lane));
-      await Promise.all(slots.sharedOf(lane).map((name) => permits.recount(name)));
+      const names = slots.sharedOf(lane);
+      for (const name of names) permits.recount(name);
+      await Promise.all(names.map((name) => permits.confirmed(name)));
     },
   });
   const dispatcher = new Dispatcher({

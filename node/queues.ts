@@ -146,6 +146,8 @@ export function applyQueueSettings(
     weight: settings.weight,
   });
   permits.limit(line, shared);
+  // Attempts that began without a limit count too, also if this node has no further job to claim for.
+  for (const lane of slots.busyIn(line)) permits.recount(lane);
   system.limitsChanged();
 }
 

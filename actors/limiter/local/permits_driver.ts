@@ -144,11 +144,10 @@ export class PermitsDriver implements Admission {
     this.#flushSoon();
   }
 
-  /** Tells the limiters of this lane how many attempts the node counts; resolves when they have stored that. */
-  async recount(lane: string): Promise<void> {
+  /** Tells the limiters of this lane how many attempts the node counts; see {@link confirmed}. */
+  recount(lane: string): void {
     this.#permits.recount(lane, this.#nowMs);
     this.#flushSoon();
-    await this.confirmed(lane);
   }
 
   /** Resolves when the limiters of this lane have answered every claim that is due. */
