@@ -64,7 +64,10 @@ function basicServices(options: ServicesOptions): NodeServices {
     timedPauses: options.timedPauses,
     tenants: options.tenants,
     replayWarnings: (namespaces) => options.replayWarnings.list(namespaces),
-    records: createRecordService(system, () => options.host.readSettings()),
+    records: createRecordService(system, async (id) => {
+      await options.host.readSettings();
+      await options.tenants.recordDeleted(id);
+    }),
     jobs: createJobService({
       system,
       clock,

@@ -11,16 +11,16 @@ export interface RecordService {
   deleteUnreadable(id: string): Promise<"deleted" | "readable" | "missing">;
 }
 
-/** `refresh` reads this node's caches again; other nodes do so by themselves within seconds. */
+/** `refresh` gets the deleted record's id, and reads this node's caches again; other nodes do so by themselves within seconds. */
 export function createRecordService(
   system: Pick<ActorSystem, "repair">,
-  refresh: () => Promise<unknown>,
+  refresh: (id: string) => Promise<unknown>,
 ): RecordService {
   return {
     async deleteUnreadable(id) {
       const outcome = isActorId(id) ? await system.repair(id) : "missing";
       if (typeof outcome === "string") return outcome;
-      await refresh();
+      await refresh(id);
       return "deleted";
     },
   };

@@ -7,7 +7,7 @@
  */
 import { type RunLimits, UNLIMITED } from "../../actors/limiter/limits.ts";
 import { decodeQueue, draftOfQueue, QUEUE_KIND, queueId } from "../../actors/queue/behaviour.ts";
-import { queuePattern } from "../../actors/queue/pauses.ts";
+import { isQueuePattern, queuePattern } from "../../actors/queue/pauses.ts";
 import type { QueueReply, TenantsMessage } from "../../actors/queue/state.ts";
 import {
   decodeTenant,
@@ -92,7 +92,7 @@ export interface TenantChange {
 export interface TenantServiceDeps {
   readonly clock: Pick<Clock, "wallMs">;
   readonly system: Pick<ActorSystem, "create" | "ref" | "read" | "find" | "repair">;
-  readonly queues: Pick<QueueSettingsCache, "stored" | "settings">;
+  readonly queues: Pick<QueueSettingsCache, "stored" | "settings" | "all">;
   readonly configured: RunLimits;
   readonly nodes: TenantNodes;
   readonly allows: Allows;
@@ -166,6 +166,13 @@ export class TenantService {
     const page = await this.#find(queuePattern(namespace), { limit, cursor });
     const tenants = await this.#records({ namespace }, page.snapshots.map(decodeTenant));
     return { tenants, cursor: page.cursor };
+  }
+
+  /** After an unreadable record was deleted: if it was a pattern's settings, its tenants' own limits apply again. */
+  async recordDeleted(id: string): Promise<void> {
+    const pattern = this.deps.queues.all().find(({ name }) => queueId(name) === id)?.name;
+    if (pattern === undefined || !isQueuePattern(pattern) || !await this.#hasAny(pattern)) return;
+    await (await this.#changeSettings(pattern, { kind: "has-own" })).everywhere;
   }
 
   async #records(

@@ -129,7 +129,7 @@ export class VirtualCluster {
     await this.time.runUntil(() => isOver);
     const { status, text } = await answer;
     assert.ok(status < 300, `${request}: ${status} ${text}`);
-    return JSON.parse(text);
+    return JSON.parse(text || "null");
   }
 
   /** Returns the jobs' ids. */

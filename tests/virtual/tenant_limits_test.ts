@@ -1,9 +1,11 @@
 /** A tenant's jobs never run beyond its limit, in whichever queues and on whichever nodes, and it holds up no other. */
 import assert from "node:assert/strict";
+import { draftOfQueue, pausedQueue, queueId } from "../../actors/queue/behaviour.ts";
 import { draftOfTenant } from "../../actors/tenant/behaviour.ts";
 import { tenantId } from "../../actors/tenant/ids_driver.ts";
 import { InstanceCalls } from "../../runtime/cluster/instance_calls_driver.ts";
 import { shardOf } from "../../runtime/ids.ts";
+import type { Draft } from "../../runtime/snapshot.ts";
 import { SHARDS } from "../../sim/streams/whole_node.ts";
 import { VirtualCluster } from "../support/virtual_cluster.ts";
 
@@ -300,4 +302,49 @@ Deno.test("a tenant whose limits can't be read starts no job until they are set 
   cluster.errors.length = 0;
   await cluster.pass(100);
   assert.deepEqual(cluster.worked.map(({ key }) => key), ["b", "a"]);
+});
+
+for (const hasOwn of [true, false]) {
+  Deno.test(`after a pattern's unreadable settings are deleted, tenants ${hasOwn ? "keep their own limits" : "without limits cost no read"}`, async () => {
+    const cluster = await VirtualCluster.start(1);
+    const id = queueId("*");
+    const insert = (draft: Omit<Draft, "shard">) =>
+      cluster.store.apply([{
+        kind: "insert",
+        draft: { ...draft, shard: shardOf(draft.id, SHARDS) },
+      }]);
+    const limits = { concurrency: 1, rate: null };
+    const tenant = { pattern: "*", key: "a", limits, changedAtMs: 0 };
+    if (hasOwn) await insert(draftOfTenant(tenantId(tenant), tenant));
+    await insert({ ...draftOfQueue(pausedQueue(id), 0), head: "{}" });
+    await cluster.ask(`DELETE /unreadable/${id}`);
+    await cluster.ask("POST /queues/resume", {});
+    cluster.errors.length = 0;
+    await backlog(cluster, "a", { count: 1 });
+    await cluster.pass(2_000);
+    const isRead = cluster.loaded.includes(tenantId(tenant));
+    assert.deepEqual([cluster.peakOf("a"), isRead], [hasOwn ? 1 : 3, hasOwn]);
+  });
+}
+
+test("a queue that others keep at its limit runs a tenant's jobs when its other queues are empty", async (cluster) => {
+  await cluster.ask("PUT /tenant/a", { concurrency: 1 });
+  await cluster.ask("PUT /queue/one", { concurrency: 1 });
+  await cluster.submit(200, { queue: "one", key: "b", ms: 130 });
+  await cluster.submit(10, { queue: "two", key: "a", ms: 170 });
+  await cluster.submit(3, { queue: "one", key: "a", ms: 100 });
+  await cluster.pass(8_000);
+  assert.deepEqual([cluster.startsOf("a").length, cluster.peakOf("a")], [13, 1]);
+});
+
+test("a limit for each key in a tenant's other queues leaves room for a queue that is at its limit", async (cluster) => {
+  await cluster.ask("PUT /tenant/a", { concurrency: 2 });
+  await cluster.ask("PUT /queue/one", { concurrency: 1 });
+  await cluster.ask("PUT /queue/two", { perKey: { concurrency: 1 } });
+  await cluster.submit(200, { queue: "one", key: "b", ms: 130 });
+  await cluster.submit(200, { queue: "two", key: "a", ms: 170 });
+  await cluster.pass(500);
+  await cluster.submit(5, { queue: "one", key: "a", ms: 100 });
+  await cluster.pass(10_000);
+  assert.equal(countIn(cluster.startsOf("a"), "one"), 5);
 });
