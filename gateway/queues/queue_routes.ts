@@ -5,7 +5,7 @@
  * to know its concurrency. The queue's actor applies each, so PUTs of different settings at once all count.
  * @module
  */
-import { LIMITED_KEYS_MAX } from "../../actors/limiter/limits.ts";
+import { LIMITED_KEYS_MAX, UNLIMITED } from "../../actors/limiter/limits.ts";
 import type { NodeSettings } from "../../actors/node_settings.ts";
 import { covers, OWN_PREFIX } from "../../actors/queue/namespaces.ts";
 import { controlKindOfQueue } from "../../actors/queue/own_traffic.ts";
