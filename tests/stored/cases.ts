@@ -125,7 +125,7 @@ export function requestCases(receiver: string): Readonly<Record<string, RequestC
       read: (id) => [`/queue/${id}`],
       same: ["paused", "concurrency"],
     },
-    "tenant's limits": {
+    "tenant limits": {
       kinds: ["tenant"],
       body: object({ concurrency: count }, { rate }),
       request: (id) => `PUT /tenant/${id}`,
