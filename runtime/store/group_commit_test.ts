@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { queryObjects } from "node:v8";
+import { setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
 import { Fault } from "../fault.ts";
 import { actorId } from "../ids.ts";
 import {
@@ -436,10 +437,13 @@ Deno.test("a deferrable write waits for another one, its time, or quiet() (store
 });
 
 Deno.test("answered writes are let go of, although the queue is never empty", async () => {
-  class LargeWrite {}
+  const writes: WeakRef<Write>[] = [];
   const { store, submit } = setup({ depth: 1 });
-  const submitLarge = (name: string) =>
-    submit(name, Object.assign(new LargeWrite(), append(name, ["x".repeat(BATCH_BYTES_MAX)])));
+  const submitLarge = (name: string) => {
+    const write = append(name, ["x".repeat(BATCH_BYTES_MAX)]);
+    writes.push(new WeakRef(write));
+    submit(name, write);
+  };
   submitLarge("first");
   submitLarge("second");
   for (let round = 0; round < 20; round++) {
@@ -447,6 +451,12 @@ Deno.test("answered writes are let go of, although the queue is never empty", as
     await settled();
     await store.calls.shift()!.answer();
   }
-  const alive = queryObjects(LargeWrite, { format: "count" });
+  // A weak reference holds its target until the task ends.
+  await new Promise((resolve) => setTimeout(resolve));
+  setFlagsFromString("--expose-gc");
+  runInNewContext("gc")();
+  const alive = writes.filter((write) => write.deref() !== undefined).length;
+  // Or the whole queue could be collected.
+  await store.calls.shift()!.answer();
   assert.ok(alive >= 2 && alive <= 3, `${alive} writes are in memory, and two are pending`);
 });

@@ -317,6 +317,13 @@ nodeSuite("the command line", {
     assert.match(await done(context, "webhook", "delete", "in"), /^in /);
   },
 
+  "sets and lists tenants' limits": async (context) => {
+    const run = (line: string) => done(context, ...line.split(" "));
+    assert.match(await run("tenant default --concurrency 20"), /concurrency 20 \(default\)/);
+    assert.match(await run("tenant limit acme --concurrency 30"), /concurrency 30 \(its own\)/);
+    assert.match(await run("tenant limits"), /^acme +0 +30 \(its own\)/m);
+  },
+
   "makes, changes and revokes keys": async (context) => {
     const made = await done(context, "key", "add", "boss", "--scopes", "read,write,admin");
     key = ["--key", made.split("\n")[0]!];

@@ -16,7 +16,12 @@ async function twoRunningJobs() {
   const { world, client, pass } = commandNode({ work: () => work.promise }, {}, { patienceMs: 5 });
   for (const id of ["shop", "mail"]) await client.submit("work", null, { id, queue: id });
   await pass("1s");
-  const parts = { ...world, nodes: new Nodes("a" as never), slots: { limitsOf: () => [] } };
+  const parts = {
+    ...world,
+    nodes: new Nodes("a" as never),
+    slots: { limitsOf: () => [], tenantsOf: () => [] },
+    tenantLimits: { know: () => Promise.resolve() },
+  };
   const route = deadlockRoute(new Deadlocks(parts as unknown as DeadlocksOptions));
   return {
     async isRefused(id: string, awaited: string, key: Partial<Principal> = {}) {
