@@ -6,6 +6,7 @@ import { call, get, part, post } from "../api.js";
 import { firesList, warningNote } from "../editors/fires.js";
 import { planGraph } from "../editors/flow_editor.js";
 import { ruleText } from "../editors/rule_fields.js";
+import { backfill } from "../forms/backfill.js";
 import { firstChars } from "../parts/cut.js";
 import { ask } from "../parts/dialogs.js";
 import {
@@ -33,12 +34,12 @@ import { areValuesHidden } from "../settings.js";
 import { hiddenValue } from "../parts/hidden_values.js";
 import { errorText } from "../parts/job_error.js";
 import { took } from "../parts/job_times.js";
+import { ledgerTable, madeLink } from "../parts/schedule_ledger.js";
 import { PROBLEM_TITLES, problemsNote, scheduleProblemsNote } from "../parts/schedule_problems.js";
 import { code } from "../browse/code.js";
 
 /** @import * as api from "../api_types.ts" */
 /** @import { Page } from "../app.js" */
-/** @import { Child } from "../parts/dom.js" */
 
 const LIMIT = 50;
 const EVERY_MS = 5_000;
@@ -386,40 +387,6 @@ function runsTable(jobs, { timezone }) {
 }
 
 /**
- * @param {api.ScheduleOccurrences["occurrences"]} occurrences
- * @param {api.Schedule} schedule
- */
-function ledgerTable(occurrences, { timezone }) {
-  if (occurrences.length === 0) return empty("No entries yet");
-  const columns = [{ label: "Time" }, { label: "Outcome" }, { label: "Due" }, { label: "Job" }, {
-    label: "Node",
-  }];
-  return table(
-    "Ledger",
-    columns,
-    occurrences.map((one) => ({
-      cells: [
-        zonedClock(one.nominalAt, timezone),
-        badge(one.decision),
-        moment(one.dueAt),
-        madeLink(one),
-        one.node,
-      ],
-    })),
-  );
-}
-
-/**
- * The job or the flow that came of a time.
- * @param {api.ScheduleTriggered} made
- * @param {Child} [label]
- */
-function madeLink({ jobId, flowId }, label = flowId ?? jobId) {
-  if (flowId !== undefined) return link(`/flows/${part(flowId)}`, label);
-  return jobId === null ? "–" : link(`/jobs/${part(jobId)}`, label);
-}
-
-/**
  * @param {api.Schedule} schedule
  * @param {() => unknown} load
  */
@@ -459,39 +426,4 @@ function switches(schedule, load) {
     button("Backfill…", () => backfill(path, load), { needs: "write" }),
     isDeclared(schedule) ? null : button("Delete…", remove, { kind: "danger", needs: "write" }),
   ];
-}
-
-/**
- * @param {`/schedule/${api.Placeholder}`} path
- * @param {() => unknown} load
- */
-async function backfill(path, load) {
-  const values = await ask("Backfill", {
-    text: "Creates the missing jobs for past times in this range, in your local time.",
-    fields: [{ label: "From", name: "from", type: "datetime-local", required: true }, {
-      label: "To",
-      name: "to",
-      type: "datetime-local",
-      required: true,
-    }],
-    confirm: "Backfill",
-  });
-  if (values === null) return;
-  await act(
-    async () => {
-      const to = new Date(values.to).toISOString();
-      let made = 0;
-      /** @type {string | null} */
-      let from = new Date(values.from).toISOString();
-      while (from !== null) {
-        /** @type {api.ScheduleBackfilled} */
-        const answer = await post(`${path}/backfill`, { from, to });
-        made += answer.jobIds.length;
-        from = answer.next;
-      }
-      return made;
-    },
-    (made) => `Created ${many(made, "job")}`,
-    load,
-  );
 }
