@@ -73,7 +73,7 @@ export const LOG_EVENTS: Readonly<Record<string, Readonly<Record<string, string>
     "worker.probation-suspended": "A worker's probation with a handler is suspended.",
     "worker.probation-ended": "A worker's probation with a handler has ended.",
     "worker.held-back": "A worker gets fewer jobs because of a job that must [run " +
-      "alone](../failures.md#when-a-worker-dies), or that job waits for the worker.",
+      "alone](../repairs.md#when-a-worker-dies), or that job waits for the worker.",
     "worker.hidden-handler":
       "A worker has a handler of the same name as one of the node's, which [takes its " +
       "jobs](../workers.md#handlers).",

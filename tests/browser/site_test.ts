@@ -15,7 +15,7 @@ const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 
 /** One of the first three results must be this guide or its reference, and the anchor must begin so. */
 const QUESTIONS: Readonly<Record<string, string>> = {
-  "retry failed job": "failures",
+  "retry failed job": "repairs",
   "exponential backoff": "retries",
   "rate limit per user": "queues",
   "cron timezone": "schedules",

@@ -58,7 +58,7 @@ async function repairOrders(): Promise<void> {
   rate = 19;
   const fix = new Date().toISOString();
   await complete(1);
-  const recipe = new ManualExamples("rerun.md").block("retry-all").replaceAll(/20\S+Z/g, fix);
+  const recipe = new ManualExamples("repairs.md").block("--step-before").replaceAll(/20\S+Z/g, fix);
   const follow = async () => {
     const outcomes = [];
     for (const [, ...args] of commandsOf(recipe)) {

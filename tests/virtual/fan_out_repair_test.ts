@@ -58,7 +58,10 @@ function uploads(before: (ctx: HandlerContext, item: string) => unknown = () => 
 Deno.test("the manual's command runs the failed item, and what came after the fan-out", async () => {
   const { upload, orrery, stateOf } = uploads();
   await upload("upload-7");
-  const line = new ManualExamples("rerun.md").block("--only-failed").trim().replace("orrery ", "");
+  const line = new ManualExamples("repairs.md").block("--only-failed").trim().replace(
+    "orrery ",
+    "",
+  );
   assert.deepEqual([(await orrery(line)).ran, await stateOf("upload-7")], ["B,save", "completed"]);
 });
 

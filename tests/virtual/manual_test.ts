@@ -312,11 +312,23 @@ Deno.test("the handlers of docs/handlers.md work", async () => {
   assert.equal(invalid.error?.name, "InvalidPayloadError");
 });
 
-testPage("bulk-actions.md", async (page, setup) => {
+testPage("repairs.md", async (page, setup) => {
   const { client, sh, pass, jobs } = setup([{ name: "bill", run: () => assert.fail() }]);
-  await client.submit("bill", { customer: { id: 17 } }, { retry: { attempts: 1 } });
+  const bill = await client.submit("bill", { customer: { id: 17 } }, { retry: { attempts: 1 } });
   await pass("1s");
   assert.match((await sh(page.block("--spread"))).join(), /failed[^]*would retry 1 job[^]*1 done/);
+  await pass("11m");
+  const printed: unknown[] = [];
+  await page.import("dryRun", {
+    scope: { client, console: { log: (line: string) => printed.push(line) } },
+  });
+  assert.deepEqual(printed, ["would retry 1 jobs, and refuse 0"]);
+  await pass("1s");
+  assert.equal((await client.job(bill.id).get()).attempts?.length, 3);
+  // rerun_commands_test.ts and fan_out_repair_test.ts run these.
+  for (const part of ["orrery complete", "retry order-7", "--step-before", "--only-failed"]) {
+    page.block(part);
+  }
   for (const [at, [where, ...payloads]] of page.table("--where").entries()) {
     const queue = `q${at}`;
     for (const payload of payloads) await client.submit("noop", JSON.parse(payload), { queue });

@@ -1,4 +1,4 @@
-/** Runs each row of the table of actions in docs/rerun.md, and compares what runs again, and under which keys, with its cells. */
+/** Runs each row of the table of actions in docs/repairs.md, and compares what runs again, and under which keys, with its cells. */
 import assert from "node:assert/strict";
 import { execute } from "../../cli/execute.ts";
 import { fakeWorld } from "../../cli/testing/fake_world.ts";
@@ -186,7 +186,7 @@ const CASES: Readonly<Record<string, readonly Prepare[]>> = {
   }],
 };
 
-const ROWS = new ManualExamples("rerun.md").table("action");
+const ROWS = new ManualExamples("repairs.md").table("action");
 
 Deno.test("each row of the guide's table has its cases", () => {
   assert.deepEqual(ROWS.map(([action]) => textOf(action!)).sort(), Object.keys(CASES).sort());

@@ -1,4 +1,4 @@
-/** Reruns from a step on the command line, in bulk and in the API, and the examples of docs/rerun.md. */
+/** Reruns from a step on the command line, in bulk and in the API, and the examples of docs/repairs.md. */
 import assert from "node:assert/strict";
 import { MANUAL_URL, ManualExamples, readTopic } from "../support/manual_examples.ts";
 import { runScript } from "../support/manual_shell.ts";
@@ -43,9 +43,9 @@ function shop() {
 
 const ALL = "retry-all --name order --from-step tax";
 
-Deno.test("the examples of docs/rerun.md work, and print what it shows", async () => {
+Deno.test("the reruns of docs/repairs.md work, and print what it shows", async () => {
   const { order, client, send, pass, runs } = shop();
-  const page = new ManualExamples("rerun.md");
+  const page = new ManualExamples("repairs.md");
   const warning = /if the rerun fails.*"charge"$/m;
   const run = async (part: string) => {
     const outputs = await runScript(page.block(part), { url: MANUAL_URL, fetch: send, warning });
@@ -55,7 +55,7 @@ Deno.test("the examples of docs/rerun.md work, and print what it shows", async (
   await order("order-7", { isApproved: true });
   await order("order-8");
   const [dryRun] = await run("retry order-7");
-  assert.ok(dryRun!.includes(/^COUNT[^`]*(?=\n```)/m.exec(readTopic("rerun.md"))![0]), dryRun);
+  assert.ok(dryRun!.includes(/^COUNT[^`]*(?=\n```)/m.exec(readTopic("repairs.md"))![0]), dryRun);
   assert.match(dryRun!, warning);
   assert.equal(runs("tax"), 3);
   await pass("1d");
@@ -69,8 +69,6 @@ Deno.test("the examples of docs/rerun.md work, and print what it shows", async (
   const payment = await client.submit("order", null, { id: "payment-7", delay: "1d" });
   await run("orrery complete");
   assert.deepEqual((await payment.get()).result, { receipt: "r-81" });
-  page.block("--only-failed"); // fan_out_repair_test.ts runs it.
-  page.assertAllUsed();
 });
 
 Deno.test("a repeated command takes the jobs that were running, and no others", async () => {
