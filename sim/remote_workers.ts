@@ -1,7 +1,7 @@
 /**
  * RemoteWorkers: simulates remote workers behind a load balancer, while every node is restarted or killed.
  *
- * Intuition: the nodes are those of the other runs. The workers follow docs/reference/worker-protocol.md, and send each request to
+ * Intuition: the nodes are those of the other runs. The workers follow spec/worker-protocol.md, and send each request to
  * a random node; some requests and answers are lost. What their handlers did is compared with the stored jobs.
  *
  * Invariants: sim.W1. While workers live, every job starts once, whatever happens to nodes and answers. sim.W2. A queue

@@ -10,7 +10,7 @@ import { readSourceFiles } from "./rules/source_files.ts";
 const ROOT = fileURLToPath(new URL("..", import.meta.url));
 /** The folders of source files: a path in the manual begins with one of them. */
 const SOURCE =
-  /^(actors|bench|bin|cli|config|dashboard|deploy|design|docs|examples|executor|gateway|node|runtime|sdk|services|sim|tests|tools)\//;
+  /^(actors|bench|bin|cli|config|dashboard|deploy|design|docs|examples|executor|gateway|node|runtime|sdk|services|sim|spec|tests|tools)\//;
 
 const pages = readPages(ROOT);
 
@@ -36,7 +36,7 @@ Deno.test("an index links to every page, and the README to the first index", () 
 Deno.test("pages that messages and comments name exist", () => {
   const missing = readSourceFiles(ROOT, [".ts", ".js", ".py", ".go", ".sql", ".yaml", ".conf"])
     .flatMap(({ path, text }) =>
-      (text.match(/\b(docs|design)\/[\w/-]+\.md/g) ?? []).filter((named) => !pages.has(named))
+      (text.match(/\b(docs|design|spec)\/[\w/-]+\.md/g) ?? []).filter((named) => !pages.has(named))
         .map((named) => `${path}: ${named}`)
     );
   assert.deepEqual(missing, []);

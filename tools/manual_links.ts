@@ -5,7 +5,7 @@
 import { existsSync, readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 
-const FOLDERS = ["docs", "design"];
+const FOLDERS = ["docs", "design", "spec"];
 
 /** Texts by their paths. */
 export type Pages = ReadonlyMap<string, string>;

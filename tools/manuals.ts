@@ -36,6 +36,7 @@ export const MANUALS: readonly Manual[] = [
     needsServer: true,
   },
   { name: "Upgrades", index: "docs/upgrades.md", owns: ["CHANGELOG.md"], needsServer: false },
+  { name: "Specification", index: "spec/README.md", owns: ["spec/"], needsServer: false },
   {
     name: "Design",
     index: "design/README.md",

@@ -11,7 +11,8 @@ import { slugOf } from "./manual_links.ts";
 const NOT_SHOWN = ["*.md", "*_test.*", "bench", "sim", "tests", "tools", "sdk/python/tests"];
 const COMMENT = /^\s*(\/\/|\/?\*)/;
 /** As in `docs/tls.md`, `docs/tls.md#https`, or `See HTTPS in docs/tls.md`. */
-const ADDRESS = /(?:\b[Ss]ee "?([A-Z][\w ]+?)"? in )?\b(docs\/[\w./-]+?\.md)(?:#([\w-]+))?/g;
+const ADDRESS =
+  /(?:\b[Ss]ee "?([A-Z][\w ]+?)"? in )?\b((?:docs|spec)\/[\w./-]+?\.md)(?:#([\w-]+))?/g;
 
 /** The addresses in a line of source code, each as `PAGE` or `PAGE#ANCHOR`. A comment is no message. */
 export function addressesIn(line: string): string[] {
@@ -24,7 +25,15 @@ export function addressesIn(line: string): string[] {
 
 /** Those of a commit in the repository at `root`, or else of its working tree. */
 export function namedAddresses(root: string, commit?: string): string[] {
-  const search = ["grep", "-hI", "-e", "docs/.*\\.md", commit ?? "--untracked", "--", "."];
+  const search = [
+    "grep",
+    "-hI",
+    "-e",
+    "\\(docs\\|spec\\)/.*\\.md",
+    commit ?? "--untracked",
+    "--",
+    ".",
+  ];
   const { status, stdout, stderr } = spawnSync(
     "git",
     [...search, ...NOT_SHOWN.map((path) => `:!${path}`)],

@@ -22,7 +22,7 @@ RUN cd node_modules \
   && find zeromq/build -name '*.node' ! -path "*/linux/$(node -p process.arch)/node/glibc-*" -delete \
   && rm -rf typescript/lib/_ts*.js typescript/lib/*/ \
   && find . -type f \( -name '*.map' -o -name '*.ts' -o -name '*.[cm]ts' \) -delete \
-  && find orrery/docs orrery/design -type f \( -name '*.md' -o -name '*.png' \) -delete \
+  && find orrery/docs orrery/design orrery/spec -type f \( -name '*.md' -o -name '*.png' \) -delete \
   && rm -rf zeromq/src \
   && find . -type f ! -path './orrery/*' \( -iname 'readme.md' -o -iname 'changelog.md' \) -delete
 

@@ -1,5 +1,5 @@
 /**
- * Limits and timings of remote workers. docs/reference/worker-protocol.md repeats those that workers must know.
+ * Limits and timings of remote workers. spec/worker-protocol.md repeats those that workers must know.
  * @module
  */
 

@@ -1,5 +1,5 @@
 /**
- * Protocol: what remote workers and nodes tell each other, after validation. See docs/reference/worker-protocol.md.
+ * Protocol: what remote workers and nodes tell each other, after validation. See spec/worker-protocol.md.
  * @module
  */
 import type { BegunReport, StepTimes } from "../../actors/job/attempt/step_starts.ts";

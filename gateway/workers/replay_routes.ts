@@ -16,8 +16,7 @@ import { VALUE_BYTES_MAX } from "../../actors/job/value_limit.ts";
 import { readReport, WORK_BYTES_MAX } from "./work_request.ts";
 import { attemptView, workAnswerSchema } from "./worker_views.ts";
 
-const description =
-  "It changes nothing. See Trial replay in docs/reference/worker-protocol-workflows.md.";
+const description = "It changes nothing. See Trial replay in spec/worker-protocol-workflows.md.";
 
 const pageSchema = z.object({
   attempts: workAnswerSchema.shape.attempts,

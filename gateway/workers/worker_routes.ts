@@ -124,7 +124,7 @@ function workRoute(parts: WorkerRouteParts): Route {
     id: "work",
     tag: "operations",
     summary: "Poll for jobs, report on them, and send heartbeats, as a worker",
-    description: "The page docs/reference/worker-protocol.md describes the protocol.",
+    description: "The page spec/worker-protocol.md describes the protocol.",
     headers: {
       Prefer: EARLY_VERDICTS,
       "Slow-Request": SLOW_REQUEST,

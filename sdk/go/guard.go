@@ -8,7 +8,7 @@ import (
 )
 
 // This file keeps a replay from new work until it has reached the stored steps and waits that it must,
-// by the rules in docs/reference/worker-protocol-workflows.md. The callers of its functions hold a.mu.
+// by the rules in spec/worker-protocol-workflows.md. The callers of its functions hold a.mu.
 
 // waiting stands for a report without new waits.
 var waiting = use{kind: "waiting"}

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// The messages of POST /work, as docs/reference/worker-protocol.md describes them. Users' values are JSON text
+// The messages of POST /work, as spec/worker-protocol.md describes them. Users' values are JSON text
 // inside strings.
 
 // revision is that of the protocol. Nodes before 0.10.0 give their attempts a lower one, or none.

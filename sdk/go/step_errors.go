@@ -9,7 +9,7 @@ import (
 )
 
 // This file stores the errors of steps, so that replays take the way that the handler took after them,
-// and decides which of these steps a retry runs again, by the rules in docs/reference/worker-protocol-workflows.md.
+// and decides which of these steps a retry runs again, by the rules in spec/worker-protocol-workflows.md.
 
 const rerunMax = 1000 // a job has no more steps
 

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// This file replays one job on trial, by the rules in docs/reference/worker-protocol-workflows.md. Its attempt gets a worker
+// This file replays one job on trial, by the rules in spec/worker-protocol-workflows.md. Its attempt gets a worker
 // of its own that has no connection to a node, so none of its reports can be stored.
 
 const trialTimeMax = 10 * time.Second

@@ -10,7 +10,7 @@ import (
 )
 
 // This file finds the stored outcomes of an attempt's waits and reports new ones, by the rules in
-// docs/reference/worker-protocol-workflows.md. Only the handler's goroutine gets outcomes, so they reach it in the same order
+// spec/worker-protocol-workflows.md. Only the handler's goroutine gets outcomes, so they reach it in the same order
 // in every replay. Other goroutines wait only for the backoffs of their steps.
 
 const (

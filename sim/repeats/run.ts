@@ -1,5 +1,5 @@
 /**
- * Repeat run: clients repeat their submissions as docs/reference/client-protocol.md says, while the jobs end, are purged or
+ * Repeat run: clients repeat their submissions as spec/client-protocol.md says, while the jobs end, are purged or
  * displaced, and nodes, workers, requests and the store fail. checker.ts has the rule.
  *
  * Invariant: sim.RP3. Every call ends, and one with a generated id and the default retention ends as accepted.

@@ -1,6 +1,6 @@
 /**
  * WorkerConnection: which node gets a worker's request, and when the worker leaves it. It follows the rules of the
- * libraries, in docs/reference/worker-protocol.md.
+ * libraries, in spec/worker-protocol.md.
  * @module
  */
 import type { WorkAnswer, WorkRequest } from "../../services/workers/worker_service.ts";

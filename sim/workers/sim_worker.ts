@@ -1,5 +1,5 @@
 /**
- * SimWorker: a remote worker that follows docs/reference/worker-protocol.md. Like the libraries, it sends the end of a job
+ * SimWorker: a remote worker that follows spec/worker-protocol.md. Like the libraries, it sends the end of a job
  * together with its next poll, which goes on waiting after the verdict.
  * @module
  */

@@ -1,4 +1,4 @@
-/** The worker protocol, as docs/reference/worker-protocol.md describes it, against one node on a virtual clock. */
+/** The worker protocol, as spec/worker-protocol.md describes it, against one node on a virtual clock. */
 import assert from "node:assert/strict";
 import type { ErrorReport } from "../../actors/job/attempt/error.ts";
 import {

@@ -38,7 +38,7 @@ export function searchDataOf(pages: Pages): SearchData {
 }
 
 function kindOf(path: string): SearchPage["kind"] {
-  if (path.includes("/reference/")) return "reference";
+  if (path.includes("/reference/") || path.startsWith("spec/")) return "reference";
   return /^(docs|design)\//.test(path) && !path.endsWith("README.md") ? "guide" : "overview";
 }
 

@@ -3,7 +3,7 @@
  *
  * An attempt reports the waits that it begins and those that it still awaits. Its job decides when each one ends, and
  * stores the outcome among its steps. A later attempt gets this history, and replays it in the same order. The remote
- * form of these messages is in docs/reference/worker-protocol-workflows.md.
+ * form of these messages is in spec/worker-protocol-workflows.md.
  * @module
  */
 import { fnv1a } from "../../../runtime/ids.ts";

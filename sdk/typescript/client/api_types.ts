@@ -1594,7 +1594,7 @@ export interface paths {
         readonly put?: never;
         /**
          * Poll for jobs, report on them, and send heartbeats, as a worker
-         * @description The page docs/reference/worker-protocol.md describes the protocol.
+         * @description The page spec/worker-protocol.md describes the protocol.
          */
         readonly post: operations["work"];
         readonly delete?: never;
@@ -1839,13 +1839,13 @@ export interface paths {
         };
         /**
          * List a handler's waiting jobs with their histories, for a trial replay
-         * @description It changes nothing. See Trial replay in docs/reference/worker-protocol-workflows.md.
+         * @description It changes nothing. See Trial replay in spec/worker-protocol-workflows.md.
          */
         readonly get: operations["listReplays"];
         readonly put?: never;
         /**
          * Get a submission's id or a fan-out's outcomes, for a trial replay
-         * @description It changes nothing. See Trial replay in docs/reference/worker-protocol-workflows.md.
+         * @description It changes nothing. See Trial replay in spec/worker-protocol-workflows.md.
          */
         readonly post: operations["answerReplay"];
         readonly delete?: never;

@@ -1,5 +1,5 @@
 /**
- * The messages of `POST /work`, as docs/reference/worker-protocol.md describes them.
+ * The messages of `POST /work`, as spec/worker-protocol.md describes them.
  * @module
  */
 import type { DefaultOptions } from "../../../handler/description.ts";

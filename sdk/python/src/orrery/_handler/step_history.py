@@ -1,6 +1,6 @@
 """The uses of steps and waits, and how an attempt's steps are matched with the stored ones.
 
-The rules are in docs/reference/worker-protocol-workflows.md.
+The rules are in spec/worker-protocol-workflows.md.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 """Gathers the entries of an attempt's stream into `emit` reports, and sends one at a time.
 
-The rules are in docs/reference/worker-protocol-workflows.md.
+The rules are in spec/worker-protocol-workflows.md.
 """
 
 from __future__ import annotations

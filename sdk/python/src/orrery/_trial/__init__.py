@@ -1,6 +1,6 @@
 """Tries new code on waiting jobs.
 
-See "Trial replay" in docs/reference/worker-protocol-workflows.md.
+See "Trial replay" in spec/worker-protocol-workflows.md.
 
 Begin with `trial`, which reads jobs from a `source` and sums them up in a `report`.
 """

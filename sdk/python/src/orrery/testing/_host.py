@@ -1,4 +1,4 @@
-"""The node's side of docs/reference/worker-protocol.md, for one attempt."""
+"""The node's side of spec/worker-protocol.md, for one attempt."""
 
 from __future__ import annotations
 

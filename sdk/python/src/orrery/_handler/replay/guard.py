@@ -1,7 +1,7 @@
 """Keeps a replay from new work while it hasn't reached a stored step or wait that it must.
 
 A parallel branch may still reach it, so the work first waits. The rules are in
-docs/reference/worker-protocol-workflows.md.
+spec/worker-protocol-workflows.md.
 """
 
 from __future__ import annotations

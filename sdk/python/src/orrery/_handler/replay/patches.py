@@ -1,6 +1,6 @@
 """What `ctx.patched` answers, and the markers by which later attempts get the same answer.
 
-The rules are in docs/reference/worker-protocol-workflows.md.
+The rules are in spec/worker-protocol-workflows.md.
 """
 
 from __future__ import annotations

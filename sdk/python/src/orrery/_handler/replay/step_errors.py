@@ -1,7 +1,7 @@
 """Follows what a handler does after its steps' errors, to decide which a retry runs again.
 
 An error that the handler has dealt with stays, so that a retry takes the same way. The rules are in
-docs/reference/worker-protocol-workflows.md. Only steps outside of other steps count.
+spec/worker-protocol-workflows.md. Only steps outside of other steps count.
 """
 
 from __future__ import annotations

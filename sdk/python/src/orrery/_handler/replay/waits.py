@@ -1,6 +1,6 @@
 """An attempt's waits: finds their stored outcomes, reports new ones, and suspends the job.
 
-The rules are in docs/reference/worker-protocol-workflows.md. Nothing here blocks, so both kinds of
+The rules are in spec/worker-protocol-workflows.md. Nothing here blocks, so both kinds of
 handlers share it.
 """
 
