@@ -74,11 +74,13 @@ export type FieldPath =
     | api.AlertChannelRequest
     | api.AlertSilence
     | api.WebhookRequest
+    | api.KeyRequest
+    | api.ScheduleBackfill
   >;
 
 /** Fields that forms read themselves, and don't send. The empty one is an item of a list. */
 type OwnFieldPath =
-  | ("" | "request" | "tag")
+  | ("" | "request" | "tag" | "files")
   | ("mode" | "time" | "day" | "weekdays")
   | ("withRule" | "withTest" | "withoutSecret");
 

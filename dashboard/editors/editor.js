@@ -1,11 +1,11 @@
 /**
  * Editor: a page on which one request is written, in a form or as JSON, with a preview beside it.
  *
- * What was typed for something new is kept while one looks at other pages, until it is sent or cancelled.
+ * An editor in which something was typed is kept while one looks at other pages, until it is sent or cancelled.
  * @module
  */
 import { jsonField } from "../forms/fields.js";
-import { form, readFields, showRefusal, writeFields } from "../forms/form.js";
+import { form, readFields, sender, showRefusal, writeFields } from "../forms/form.js";
 import { button, crumb, el, empty, failure, loading, show, toast } from "../parts/dom.js";
 import { settings } from "../settings.js";
 
@@ -14,6 +14,8 @@ import { settings } from "../settings.js";
 /**
  * @typedef {object} Editor
  * @property {object} value the request to begin with
+ * @property {() => Promise<object>} [current] reads `value` again, if that exists and is edited
+ * @property {() => Promise<unknown>} [resume] renews its choices when one comes back from another page
  * @property {import("../parts/dom.js").Child} fields
  * @property {(body: FormValue) => void} [arrange] shows the fields that a request needs, once they are set to it
  * @property {{node: Element, update: (body: FormValue) => unknown}} preview
@@ -23,7 +25,7 @@ import { settings } from "../settings.js";
 
 /** The pause in typing after which the preview follows, ms. */
 const PREVIEW_MS = 200;
-/** @type {Map<string, object>} by address */
+/** @type {Map<string, {node: Element, toggle: Element} & Pick<Editor, "resume">>} by address */
 const drafts = new Map();
 
 /**
@@ -57,51 +59,68 @@ export async function writingPage(page, { title, back }, make) {
  * @param {() => Promise<Editor> | Editor} load
  */
 export function editorPage(page, place, load) {
-  const address = page.path.startsWith("/new/") ? location.hash : "";
+  const address = location.hash;
   writingPage(page, place, async (head) => {
-    const editor = await load();
-    const views = twoViews(editor, (error) => showRefusal(node, error));
-    /** @type {number | undefined} */
-    let timer;
-    /** @param {string} path */
-    const leave = (path) => {
-      clearTimeout(timer);
-      drafts.delete(address);
-      if (!page.signal.aborted) location.hash = path;
-    };
-    const node = form({
-      fields: views.nodes,
-      buttons: [
-        button("Cancel", () => leave(place.back[0])),
-        el("button", { class: "button primary" }, editor.confirm),
-      ],
-      submit: async () => {
-        const { path, said, warnings = [] } = await editor.submit(views.read());
-        toast(said);
-        for (const warning of warnings) toast(warning, "bad");
-        leave(path);
-      },
-    });
-    const follow = () => {
-      try {
-        const body = views.read();
-        if (address !== "" && timer !== undefined) drafts.set(address, body);
-        editor.preview.update(body);
-        editor.preview.node.classList.remove("stale");
-      } catch {
-        // Half-typed JSON; submitting says where.
-        editor.preview.node.classList.add("stale");
-      }
-    };
-    node.addEventListener("input", () => {
-      clearTimeout(timer);
-      timer = setTimeout(follow, PREVIEW_MS);
-    });
-    views.open(drafts.get(address) ?? editor.value);
-    follow();
-    head.lastElementChild?.append(views.toggle);
-    return el("div", { class: "editor" }, node, editor.preview.node);
+    const draft = drafts.get(address);
+    const { node, toggle } = draft ?? openEditor(await load(), { address, back: place.back[0] });
+    if (draft !== undefined) {
+      await draft.resume?.();
+      head.after(el("p", { class: "note" }, "This is what you typed before. Cancel discards it."));
+    }
+    head.lastElementChild?.append(toggle);
+    return node;
   });
+}
+
+/**
+ * @param {Editor} editor
+ * @param {{address: string, back: string}} place
+ */
+function openEditor(editor, { address, back }) {
+  const views = twoViews(editor, (error) => showRefusal(fields, error));
+  /** @type {number | undefined} */
+  let timer;
+  /** @param {string} path */
+  const leave = (path) => {
+    clearTimeout(timer);
+    drafts.delete(address);
+    if (node.isConnected) location.hash = path;
+  };
+  const fields = form({
+    fields: views.nodes,
+    buttons: [
+      button("Cancel", () => leave(back)),
+      el("button", { class: "button primary" }, editor.confirm),
+    ],
+    submit: async () => {
+      const done = await send();
+      if (done === null) return leave(back);
+      toast(done.said);
+      for (const warning of done.warnings ?? []) toast(warning, "bad");
+      leave(done.path);
+    },
+  });
+  const node = el("div", { class: "editor" }, fields, editor.preview.node);
+  const draft = { node, toggle: views.toggle, resume: editor.resume };
+  const follow = () => {
+    try {
+      editor.preview.update(views.read());
+      editor.preview.node.classList.remove("stale");
+    } catch {
+      // Half-typed JSON; submitting says where.
+      editor.preview.node.classList.add("stale");
+    }
+  };
+  const followSoon = () => {
+    clearTimeout(timer);
+    timer = setTimeout(follow, PREVIEW_MS);
+  };
+  fields.addEventListener("input", () => (drafts.set(address, draft), followSoon()));
+  /** @param {object} body */
+  const write = (body) => (views.open(body), followSoon());
+  const send = sender(fields, { read: views.read, write }, editor);
+  follow();
+  return draft;
 }
 
 /**

@@ -6,8 +6,11 @@
  * @module
  */
 import { ApiError, call, get, part } from "../api.js";
+import { forPage } from "../parts/advice.js";
 import { card, el, empty, link, show } from "../parts/dom.js";
 import { moment } from "../parts/format.js";
+import { offsetIn } from "../parts/zones.js";
+import { hasRule } from "./rule_fields.js";
 
 /** @import * as api from "../api_types.ts" */
 
@@ -75,7 +78,7 @@ export function firesList(times) {
  */
 export function warningNote(text) {
   const [, name = "", problem] = /^(\w+): (.*)/.exec(text) ?? [];
-  if (!Object.hasOwn(ALERT_FIELDS, name)) return el("p", { class: "note" }, text);
+  if (!Object.hasOwn(ALERT_FIELDS, name)) return el("p", { class: "note" }, forPage(text));
   const said = `${ALERT_FIELDS[name]}: ${problem}. `;
   return el("p", { class: "note" }, said, link("/alerts", "Open Alerts"));
 }
@@ -97,6 +100,7 @@ export function firesPreview(id) {
     const ask = (after) =>
       call("POST", "/schedule/preview", { body, query: { count: COUNT, after } });
     try {
+      if (!hasRule(timing)) throw new Error("Say when it repeats.");
       const { next, warnings = [] } = await ask(null);
       const later = await touched(next, timing, ask);
       if (mine !== asked) return;
@@ -113,7 +117,7 @@ export function firesPreview(id) {
       const fields = error instanceof ApiError ? error.fields : [];
       const why = fields.map(({ path, message }) => `${path}: ${message}`).join("; ");
       show(zone);
-      show(list, empty("No times yet", why || error.message));
+      show(list, empty("No times yet", forPage(why || error.message)));
     }
   };
   return { node: card("Next runs", { aside: zone }, list), update };
@@ -146,13 +150,7 @@ async function touched(next, timing, ask) {
  * @param {number} fromMs
  */
 async function momentsOfNote({ timezone: timeZone = "UTC", exclude }, fromMs) {
-  const format = new Intl.DateTimeFormat("sv", {
-    timeZone,
-    dateStyle: "short",
-    timeStyle: "medium",
-  });
-  /** @param {number} ms */
-  const offset = (ms) => Date.parse(`${format.format(ms).replace(" ", "T")}Z`) - ms;
+  const offset = offsetIn(timeZone);
   const changes = [];
   for (let ms = fromMs - fromMs % HOUR_MS; ms < fromMs + AHEAD_MS; ms += DAY_MS) {
     if (offset(ms) === offset(ms + DAY_MS)) continue;

@@ -6,7 +6,7 @@ import { call, part } from "../api.js";
 import { durationField, fieldRow, selectField, textField } from "../forms/fields.js";
 import { groupField, repeatedField } from "../forms/groups.js";
 import { jobFields, loadNames } from "../forms/job_fields.js";
-import { card, el, empty, mustFind, show } from "../parts/dom.js";
+import { card, el, empty, findAll, mustFind, show } from "../parts/dom.js";
 import { graph, legend, WAYS } from "../parts/flow_graph.js";
 import { editorPage, randomKey, section } from "./editor.js";
 
@@ -39,13 +39,9 @@ export function newFlowPage(page) {
  * @param {import("../forms/job_fields.js").Names} names
  */
 export function flowJobsField(names) {
-  /** @returns {string[]} */
-  const keys = () =>
-    [...node.children[0].children].map((job) => {
-      /** @param {string} selector */
-      const typed = (selector) => mustFind("input", mustFind(selector, job)).value.trim();
-      return typed(':scope > [data-path="key"]') || typed('[data-path="name"]');
-    }).filter((key) => key !== "");
+  /** @returns {Element[]} */
+  const jobs = () => [...node.children[0].children];
+  const keys = () => jobs().map(keyOf).filter((key) => key !== "");
   /** @param {FieldEvent} event */
   const onfocus = ({ target }) =>
     target.list && show(target.list, keys().map((value) => el("option", { value })));
@@ -65,7 +61,27 @@ export function flowJobsField(names) {
     ],
     next: () => ({ dependsOn: keys().slice(-1) }),
   });
+  // Dependencies follow a renamed job. They are found first, because a half-typed key can be another job's.
+  let rename = () => {};
+  node.addEventListener("focusin", ({ target }) => {
+    const job = jobs().find((one) => one.contains(/** @type {Node} */ (target)));
+    const key = job && keyOf(job);
+    const isMeant = key && jobs().find((one) => keyOf(one) === key) === job;
+    const after = findAll("input", node).filter((input) =>
+      isMeant && input !== target && input.closest('[data-path="dependsOn"]') &&
+      input.value.trim() === key
+    );
+    rename = () => job && after.forEach((input) => input.value = keyOf(job));
+  });
+  node.addEventListener("input", () => rename());
   return node;
+}
+
+/** @param {Element} job its fields */
+function keyOf(job) {
+  /** @param {string} selector */
+  const typed = (selector) => mustFind("input", mustFind(selector, job)).value.trim();
+  return typed(':scope > [data-path="key"]') || typed('[data-path="name"]');
 }
 
 /** @param {api.FlowParent} parent */

@@ -2,6 +2,7 @@
  * RuleFields: how a schedule repeats. Days and a time of day write a cron text, which stays in sight.
  * @module
  */
+import { ApiError } from "../api.js";
 import {
   choicesField,
   durationField,
@@ -26,28 +27,60 @@ const MODES = [
 ];
 const DIALECTS = [["", "crontab"], ["quartz", "Quartz"], ["eventbridge", "EventBridge"]];
 const DAYS = ["Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun"];
-const SIMPLE = /^([0-5]?\d) ([01]?\d|2[0-3]) (\*|[1-9]\d?) \* (\*|1-5|[0-7](?:,[0-7])*)$/;
+const SIMPLE = /^([0-5]?\d) ([01]?\d|2[0-3]) (\*|[1-9]\d?) \* (\S+)$/;
 const USUAL = { time: "02:00", weekdays: DAYS.slice(0, 5), day: 1 };
 
 /** @typedef {Pick<api.ScheduleTiming, "cron" | "dialect" | "every" | "rrule">} Rule */
 
+/** @param {Rule} rule */
+export function hasRule({ cron, every, rrule }) {
+  return (cron ?? every ?? rrule) !== undefined;
+}
+
 /**
- * A schedule's rule in the terms of the form.
+ * A schedule's rule in the terms of the form. One that has no such terms still lends its time of day.
  * @param {Rule} rule
  */
-function choiceOf({ cron = "", dialect, every, rrule }) {
-  if (every != null || rrule != null) {
-    return { ...USUAL, mode: every == null ? "rrule" : "every" };
-  }
-  const [found, minute = "", hour = "", day, weekday = ""] = SIMPLE.exec(cron) ?? [];
-  if (!found || dialect || (day !== "*" && weekday !== "*")) {
-    return { ...USUAL, mode: "cron" };
-  }
-  const at = { ...USUAL, time: `${hour.padStart(2, "0")}:${minute.padStart(2, "0")}` };
+function choiceOf(rule) {
+  const { cron = "", dialect, every, rrule } = rule;
+  const at = { ...USUAL, time: timeOf(rule) ?? USUAL.time };
+  if (every != null || rrule != null) return { ...at, mode: every == null ? "rrule" : "every" };
+  const [found, , , day, weekday = ""] = SIMPLE.exec(cron) ?? [];
+  if (!found || dialect || (day !== "*" && weekday !== "*")) return { ...at, mode: "cron" };
   if (day !== "*") return { ...at, mode: "monthly", day: Number(day) };
   if (weekday === "*") return { ...at, mode: "daily" };
-  const numbers = weekday.replace("1-5", "1,2,3,4,5").replaceAll("0", "7");
-  return { ...at, mode: "weekly", weekdays: DAYS.filter((_, n) => numbers.includes(`${n + 1}`)) };
+  const weekdays = weekdaysOf(weekday);
+  return weekdays ? { ...at, mode: "weekly", weekdays } : { ...at, mode: "cron" };
+}
+
+/**
+ * The rule's time of day, or the first of several that it lists.
+ * @param {Rule} rule
+ */
+function timeOf({ cron = "", dialect, rrule }) {
+  const fields = cron.trim().split(/\s+/);
+  const hasSeconds = fields.length > 5 && dialect !== "eventbridge";
+  const [minute, hour] = rrule == null
+    ? fields.slice(Number(hasSeconds)).map((field) => /^\d+/.exec(field)?.[0])
+    : [/BYMINUTE=(\d+)/i.exec(rrule)?.[1] ?? "0", /BYHOUR=(\d+)/i.exec(rrule)?.[1]];
+  return hour && minute && `${hour.padStart(2, "0")}:${minute.padStart(2, "0")}`;
+}
+
+/**
+ * The days of a crontab's field that has only days and rising ranges, as numbers or names.
+ * @param {string} field
+ */
+function weekdaysOf(field) {
+  /** @param {string} day */
+  const numberOf = (day) =>
+    /^[0-7]$/.test(day)
+      ? Number(day)
+      : (DAYS.findIndex((name) => name.toLowerCase() === day) + 1 || NaN) % 7;
+  const ranges = field.toLowerCase().split(",").map((range) => range.split("-").map(numberOf));
+  if (!ranges.every(([from, to = from]) => from <= to)) return undefined;
+  /** @param {number} day */
+  const has = (day) => ranges.some(([from, to = from]) => from <= day && day <= to);
+  return DAYS.filter((_, at) => has(at + 1) || has((at + 1) % 7));
 }
 
 /**
@@ -83,7 +116,7 @@ export function ruleText(schedule) {
   return days ? el("span", { title: written }, `${days} at ${time}`) : el("code", {}, written);
 }
 
-/** The fields, and what shows those that a request needs. */
+/** The fields, what shows those that a request needs, and what refuses a request without a rule. */
 export function ruleFields() {
   const time = textField("At", "time", { type: "time" });
   const day = numberField("Day of the month", "day", { hint: "Shorter months are skipped." });
@@ -128,6 +161,23 @@ export function ruleFields() {
     reveal();
     if (!time.hidden) cronInput.value = cronOf(readFields(choice));
   });
-  cron.addEventListener("input", () => time.hidden || arrange({ cron: cronInput.value }));
-  return { nodes: [choice, fieldRow(cron, dialect, every, rrule)], arrange };
+  const written = fieldRow(cron, dialect, every, rrule);
+  // A written rule sets the time and the days, so that another choice under Repeats begins with them.
+  written.addEventListener("input", () => {
+    if (!every.hidden) return;
+    const kept = time.hidden && { mode: mustFind("select", mode).value };
+    writeFields(choice, { ...choiceOf(readFields(written)), ...kept });
+    reveal();
+  });
+  /** @param {Rule} body */
+  const assertRule = (body) => {
+    if (hasRule(body) || choice.closest("[hidden]")) return;
+    const typed = { ...readFields(choice), ...body };
+    const paths = shown[typed.mode].map(({ dataset }) => dataset.path ?? "");
+    const name = paths.find((path) => typed[path] === undefined) ?? "";
+    const path = name in USUAL ? `choice.${name}` : name;
+    const message = name === "weekdays" ? "choose at least one" : "is required";
+    throw new ApiError(400, { errors: [{ path, message }] });
+  };
+  return { nodes: [choice, written], arrange, assertRule };
 }

@@ -16,6 +16,7 @@ import {
   textField,
   zoneField,
 } from "../forms/fields.js";
+import { readFields } from "../forms/form.js";
 import { groupField } from "../forms/groups.js";
 import { jobFields, loadNames } from "../forms/job_fields.js";
 import { nameField } from "../forms/name_field.js";
@@ -24,6 +25,7 @@ import { LOCAL_ZONE } from "../parts/format.js";
 import { editorPage, section } from "./editor.js";
 import { firesPreview } from "./fires.js";
 import { flowJobsField } from "./flow_editor.js";
+import { withOwnOptions } from "./own_options.js";
 import { ruleFields } from "./rule_fields.js";
 
 /** @import * as api from "../api_types.ts" */
@@ -74,13 +76,11 @@ const POLICIES = {
 export function newSchedulePage(page) {
   const { from, name } = page.query;
   editorPage(page, { title: "New schedule", back: ["/schedules", "Schedules"] }, async () => ({
-    ...await scheduleForm(undefined),
+    ...await scheduleForm(undefined, (body) => post("/schedule", { id: body.job?.name, ...body })),
     value: from === undefined
       ? { cron: "0 2 * * *", timezone: LOCAL_ZONE, job: { name } }
       : await requestOf(from),
     confirm: "Create the schedule",
-    /** @param {api.ScheduleRequest} body */
-    submit: async (body) => saved(await post("/schedule", { id: body.job?.name, ...body })),
   }));
 }
 
@@ -88,43 +88,34 @@ export function newSchedulePage(page) {
 export function editSchedulePage(page) {
   const [id] = page.params;
   editorPage(page, { title: `Edit ${id}`, back: [`/schedules/${part(id)}`, id] }, async () => {
-    const [parts, value] = await Promise.all([scheduleForm(id), requestOf(id)]);
-    let seen = JSON.stringify(value);
-    /** @param {api.ScheduleRequest} body */
-    const submit = async (body) => {
-      const before = seen;
-      seen = JSON.stringify(await requestOf(id));
-      if (seen === before) return saved(await call("PUT", `/schedule/${part(id)}`, { body }));
-      throw new Error(
-        "Someone else changed this schedule. Reload to see the change, or save again to " +
-          "overwrite it.",
-      );
-    };
-    return { ...parts, value, confirm: "Save", submit };
+    const current = () => requestOf(id);
+    const [parts, value] = await Promise.all([
+      scheduleForm(id, (body) => call("PUT", `/schedule/${part(id)}`, { body })),
+      current(),
+    ]);
+    return { ...parts, value, current, confirm: "Save" };
   });
 }
 
 /** @param {string} id */
 async function requestOf(id) {
   const members = Object.entries(await get(`/schedule/${part(id)}`));
-  return Object.fromEntries(members.filter(([name]) => !NOT_ASKED.some((one) => one === name)));
-}
-
-/**
- * Its page shows the warnings.
- * @param {api.Schedule} schedule
- */
-function saved({ id }) {
-  return { path: `/schedules/${part(id)}`, said: "Saved" };
+  const asked = members.filter(([name]) => !NOT_ASKED.some((one) => one === name));
+  return await withOwnOptions(Object.fromEntries(asked));
 }
 
 /**
  * @param {string | undefined} id
- * @returns {Promise<Pick<import("./editor.js").Editor, "fields" | "arrange" | "preview">>}
+ * @param {(body: api.ScheduleRequest) => Promise<api.Schedule>} save
+ * @returns {Promise<Omit<import("./editor.js").Editor, "value" | "confirm">>}
  */
-async function scheduleForm(id) {
+async function scheduleForm(id, save) {
   const names = loadNames();
-  const { calendars } = await get("/calendars");
+  const calendarNames = async () => (await get("/calendars")).calendars.map(({ name }) => name);
+  const calendars = choicesField("Skip the dates of these calendars", "exclude.calendars", {
+    choices: await calendarNames(),
+    hint: [link("/calendars", "Calendars"), " hold dates for many schedules."],
+  });
   const rule = ruleFields();
   const job = groupField("job", jobFields(names));
   const flow = groupField("flow", flowJobsField(names));
@@ -136,6 +127,7 @@ async function scheduleForm(id) {
       " to notify anyone.",
     ],
   });
+  const zoneRow = fieldRow(zoneField("Time zone", "timezone", { placeholder: "UTC" }), deadline);
   const reveal = () => {
     flow.hidden = kind.value === "job";
     job.hidden = !flow.hidden;
@@ -153,8 +145,8 @@ async function scheduleForm(id) {
       section(
         "When",
         rule.nodes,
-        fieldRow(zoneField("Time zone", "timezone", { placeholder: "UTC" }), deadline),
-        exclusionFields(calendars.map(({ name }) => name)),
+        zoneRow,
+        exclusionFields(calendars, () => readFields(zoneRow).timezone ?? "UTC"),
         policyFields(),
       ),
     ],
@@ -164,7 +156,13 @@ async function scheduleForm(id) {
       reveal();
       rule.arrange(body);
     },
+    resume: async () => calendars.offer(await calendarNames()),
     preview: firesPreview(id),
+    // The schedule's page shows the warnings.
+    async submit(body) {
+      rule.assertRule(body);
+      return { path: `/schedules/${part((await save(body)).id)}`, said: "Saved" };
+    },
   };
 }
 
@@ -176,20 +174,22 @@ function policyField(label, path) {
   return selectField(label, path, { choices: POLICIES[path] });
 }
 
-/** @param {string[]} choices */
-function exclusionFields(choices) {
+/**
+ * @param {Element} calendars the field
+ * @param {() => string} zone
+ */
+function exclusionFields(calendars, zone) {
+  // The node reads a time without an offset in the schedule's zone.
+  const bound = { zone, parse: String };
   return folded(
     "Holidays, start and end",
-    choicesField("Skip the dates of these calendars", "exclude.calendars", {
-      choices,
-      hint: [link("/calendars", "Calendars"), " hold dates for many schedules."],
-    }),
+    calendars,
     checkField("Skip Saturdays and Sundays", "exclude.weekends", { omitted: true }),
     fieldRow(
       listField("Skip these dates", "exclude.dates", { hint: "Such as 2027-12-24, 2027-12-31." }),
       policyField("Runs on skipped dates", "exclude.move"),
     ),
-    fieldRow(momentField("Starts", "startAt"), momentField("Ends", "endAt")),
+    fieldRow(momentField("Starts", "startAt", bound), momentField("Ends", "endAt", bound)),
     fieldRow(
       textField("Each day only from", "daily.from", { type: "time" }),
       textField("Each day only until", "daily.to", { type: "time" }),

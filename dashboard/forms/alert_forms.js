@@ -2,9 +2,10 @@
  * AlertForms: the dialogs for channels, rules and silences. Each resolves with whether something was changed.
  * @module
  */
-import { ApiError, call, part, post } from "../api.js";
+import { ApiError, call, get, part, post } from "../api.js";
 import { el, findAll, show, toast } from "../parts/dom.js";
 import { clock } from "../parts/format.js";
+import { stillThere } from "./edits.js";
 import {
   checkField,
   choicesField,
@@ -83,12 +84,19 @@ const EVENTS = [
 
 /**
  * Creates a channel, with a rule for it if that is wanted, or changes `channel`.
- * @param {Settings} settings
  * @param {api.AlertChannel | undefined} channel undefined: a new one
  * @param {() => unknown} tested called when its test has ended
  */
-export async function editChannel({ channels, rules }, channel, tested) {
-  const { name, type = "slack", from, to, requireTls = true } = channel ?? {};
+export async function editChannel(channel, tested) {
+  const { name, type = "slack" } = channel ?? {};
+  /** @param {api.AlertChannel} channel */
+  const settingsOf = ({ from, to, requireTls = true }) =>
+    type === "email" ? { from, to, requireTls } : {};
+  const current = async () => {
+    const now = stillThere(name, (await get("/alerts/channels")).channels);
+    if (now.type === type) return settingsOf(now);
+    throw new Error(`${name} was made a channel of another type while you were editing.`);
+  };
   const own = el("div", { class: "form" }, channelFields(type, channel));
   const choices = Object.entries(CHANNEL_TYPES).map(([key, { title }]) => [key, title]);
   /** @param {FieldEvent} event */
@@ -110,25 +118,14 @@ export async function editChannel({ channels, rules }, channel, tested) {
       }),
       checkField("Send a test", "withTest", { hint: "once it is saved." }),
     ],
-    value: {
-      name,
-      type,
-      withRule: !channel,
-      withTest: !channel,
-      ...(type === "email" && { from, to, requireTls }),
-    },
+    value: channel ? settingsOf(channel) : { type, withRule: true, withTest: true },
+    current: channel && current,
     confirm: "Save",
-    /**
-     * @param {api.AlertChannelRequest & {name: string} & Record<"withRule" | "withTest" | "withoutSecret", boolean>} values
-     */
-    async submit({ name, withRule, withTest, withoutSecret, ...body }) {
-      if (!channel) assertFree(name, withRule ? [...channels, ...rules] : channels);
-      // A box that was left empty doesn't allow a new password to go without TLS.
-      if (channel?.requireTls === false && !body.requireTls) {
-        Reflect.deleteProperty(body, "requireTls");
-      }
+    async submit(_, { name = channel?.name, withRule, withTest, withoutSecret, ...body }) {
+      if (!channel) assertFree(name, (await get("/alerts/channels")).channels);
+      if (withRule) assertFree(name, (await get("/alerts/rules")).rules);
       const { warnings = [] } = await call("PUT", `/alerts/channels/${part(name)}`, {
-        body: { ...body, ...(withoutSecret && { secret: null }) },
+        body: { type, ...body, ...(withoutSecret && { secret: null }) },
       });
       if (withRule) {
         const rule = { on: USUAL_EVENTS, channels: [name] };
@@ -196,13 +193,14 @@ export async function testChannel(channel) {
  * @param {Settings} settings
  * @param {api.AlertRule} [rule]
  */
-export async function editRule({ channels, rules }, rule) {
+export async function editRule({ channels }, rule) {
+  const rules = async () => (await get("/alerts/rules")).rules;
   const names = channels.map(({ name }) => name);
   const saved = await formDialog(rule ? `Edit the rule ${rule.name}` : "New rule", {
     fields: [
       !rule && nameField("name", { required: true, placeholder: "billing-failures" }),
-      choicesField("Events", "on", { choices: EVENTS }),
-      choicesField("Channels", "channels", { choices: names }),
+      choicesField("Events", "on", { choices: EVENTS, required: true }),
+      choicesField("Channels", "channels", { choices: names, required: true }),
       fieldRow(
         listField("Queues", "match.queue", { placeholder: "All" }),
         listField("Handlers", "match.name", { placeholder: "All" }),
@@ -212,10 +210,11 @@ export async function editRule({ channels, rules }, rule) {
       moreRuleFields(rule),
     ],
     value: rule ?? { on: ["job.failed"], channels: names.length === 1 ? names : undefined },
+    current: rule && (async () => stillThere(rule.name, await rules())),
     confirm: "Save",
-    /** @param {api.AlertRuleRequest & Pick<api.AlertRule, "name" | "source">} values */
-    async submit({ source: _, ...body }) {
-      if (!rule) assertFree(body.name, rules);
+    /** @param {api.AlertRuleRequest & Pick<api.AlertRule, "name" | "source" | "warnings">} values */
+    async submit({ source: _, warnings: __, ...body }) {
+      if (!rule) assertFree(body.name, await rules());
       return await call("PUT", `/alerts/rules/${part(body.name)}`, { body });
     },
   });
@@ -281,7 +280,7 @@ export async function askSilence(title, { text, silence, submit }) {
   const said = await formDialog(title, {
     text,
     fields: [
-      textField("For", "for", { required: true, hint, parse: (span) => span === "0" ? 0 : span }),
+      durationField("For", "for", { required: true, hint }),
       textField("Why (optional)", "note", { maxlength: 500 }),
     ],
     value: { for: "2h", note: silence?.note },

@@ -2,44 +2,37 @@
  * The dialog that creates a schedule's jobs for past times.
  * @module
  */
-import { post } from "../api.js";
-import { ask } from "../parts/dialogs.js";
-import { act } from "../parts/dom.js";
+import { part, post } from "../api.js";
+import { toast } from "../parts/dom.js";
 import { many } from "../parts/format.js";
+import { fieldRow, momentField } from "./fields.js";
+import { formDialog } from "./form.js";
 
 /** @import * as api from "../api_types.ts" */
 
 /**
- * @param {`/schedule/${api.Placeholder}`} path
+ * @param {api.Schedule} schedule
  * @param {() => unknown} load
  */
-export async function backfill(path, load) {
-  const values = await ask("Backfill", {
-    text: "Creates the missing jobs for past times in this range, in your local time.",
-    fields: [{ label: "From", name: "from", type: "datetime-local", required: true }, {
-      label: "To",
-      name: "to",
-      type: "datetime-local",
-      required: true,
-    }],
+export async function backfill({ id, timezone }, load) {
+  const hint = `In the schedule's time zone, ${timezone}.`;
+  const bound = { required: true, zone: () => timezone, hint };
+  const made = await formDialog("Backfill", {
+    text: "Creates the missing jobs for past times in this range.",
+    fields: fieldRow(momentField("From", "from", bound), momentField("To", "to", bound)),
     confirm: "Backfill",
-  });
-  if (values === null) return;
-  await act(
-    async () => {
-      const to = new Date(values.to).toISOString();
+    /** @param {{from: string | null, to: string}} range */
+    async submit({ from, to }) {
       let made = 0;
-      /** @type {string | null} */
-      let from = new Date(values.from).toISOString();
       while (from !== null) {
         /** @type {api.ScheduleBackfilled} */
-        const answer = await post(`${path}/backfill`, { from, to });
+        const answer = await post(`/schedule/${part(id)}/backfill`, { from, to });
         made += answer.jobIds.length;
         from = answer.next;
       }
       return made;
     },
-    (made) => `Created ${many(made, "job")}`,
-    load,
-  );
+  });
+  if (made !== null) toast(`Created ${many(made, "job")}`);
+  await load();
 }

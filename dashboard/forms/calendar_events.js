@@ -4,8 +4,9 @@
  * @module
  */
 import { post } from "../api.js";
+import { forPage } from "../parts/advice.js";
 import { firstChars } from "../parts/cut.js";
-import { el, show } from "../parts/dom.js";
+import { button, el, show } from "../parts/dom.js";
 import { count, many } from "../parts/format.js";
 import { fieldRow, folded, listField } from "./fields.js";
 import { readFields } from "./form.js";
@@ -26,8 +27,9 @@ const SHOWN_MAX = 500;
  * The filter and the list of events; `dates` resolves with those of the chosen events, or rejects with the reason.
  * @param {{fileName: string, content: string}} file
  * @param {api.CalendarFileRead} first the answer of `POST /files/calendar` without a filter
+ * @param {() => unknown} removed called when the user takes the file away
  */
-export function eventChoice(file, first) {
+export function eventChoice(file, first, removed) {
   const result = el("div", { class: "stack", "aria-live": "polite" }, preview(first));
   const fields = FIELDS.map(([name, label]) =>
     fieldRow(
@@ -63,8 +65,13 @@ export function eventChoice(file, first) {
     clearTimeout(timer);
     timer = setTimeout(() => reading = reading.then(update), TYPING_MS);
   });
+  const remove = button("Remove", () => (node.remove(), removed()), {
+    "aria-label": `Remove ${file.fileName}`,
+  });
+  const head = el("div", { class: "row" }, el("b", { class: "wrap" }, file.fileName), remove);
+  const node = el("div", { class: "form" }, head, result, filter);
   return {
-    node: el("div", { class: "form" }, result, filter),
+    node,
     dates: async () => (await reading.then(() => read({}))).dates,
   };
 }
@@ -93,7 +100,7 @@ function preview({ dates = [], events = [], problem = "" }) {
           many(events.length, "event")
         }.`,
       )
-      : el("p", { class: "note bad" }, `The file: ${problem.replace(/; "orrery calendar .*/, "")}`),
+      : el("p", { class: "note bad" }, `The file: ${forPage(problem)}`),
     events.length > 0 &&
     el(
       "ul",

@@ -6,7 +6,8 @@
  */
 import { parseJson } from "../api.js";
 import { el, findAll, select, show } from "../parts/dom.js";
-import { clock, LOCAL_ZONE } from "../parts/format.js";
+import { LOCAL_ZONE } from "../parts/format.js";
+import { instantOf, wallTime, zoneNamed } from "../parts/zones.js";
 import { bind, newId } from "./form.js";
 
 /** @import * as api from "../api_types.ts" */
@@ -15,9 +16,9 @@ import { bind, newId } from "./form.js";
 
 /**
  * `hint` stands below the control; `suggest` is offered while one types; `parse` and `format` convert between a text
- * that isn't empty and the value. All else are attributes of the control.
+ * that isn't empty and the value; `zone` is the time zone in which the text is meant. All else are attributes of the control.
  * @typedef {{hint?: import("../parts/dom.js").Child, suggest?: string[] | Promise<string[]>,
- *   parse?: (text: string) => unknown, format?: (value: FormValue) => string} & Attributes} Options
+ *   zone?: () => string, parse?: (text: string) => unknown, format?: (value: FormValue) => string} & Attributes} Options
  */
 
 /** @type {[unit: string, ms: number][]} */
@@ -25,9 +26,10 @@ const UNITS = [["d", 86_400_000], ["h", 3_600_000], ["m", 60_000], ["s", 1_000]]
 
 /**
  * @param {HTMLInputElement | HTMLTextAreaElement | HTMLSelectElement} control
- * @param {{label: string, path: api.FieldPath, hint: Child} & Required<Pick<Options, "parse" | "format">>} options
+ * @param {{label: string, path: api.FieldPath, hint: Child} & Pick<Options, "zone">
+ *   & Required<Pick<Options, "parse" | "format">>} options
  */
-function labelled(control, { label, path, hint, parse, format }) {
+function labelled(control, { label, path, hint, zone, parse, format }) {
   const id = control.id = newId();
   if (hint) control.setAttribute("aria-describedby", `${id}-hint`);
   const node = el(
@@ -37,17 +39,19 @@ function labelled(control, { label, path, hint, parse, format }) {
     control,
     hint ? el("small", { id: `${id}-hint` }, hint) : null,
   );
-  const set = { text: "", value: undefined };
+  const set = { text: "", value: undefined, zone: "" };
   return bind(node, path, {
+    format,
     write(value) {
       control.value = value === undefined ? "" : format(value);
       if (control instanceof HTMLSelectElement && control.selectedIndex === -1) {
         control.selectedIndex = 0;
       }
-      Object.assign(set, { text: control.value, value });
+      Object.assign(set, { text: control.value, value, zone: zone?.() ?? "" });
     },
     read() {
-      if (control.value === set.text && set.value !== undefined) return set.value;
+      const isAsSet = control.value === set.text && (zone?.() ?? "") === set.zone;
+      if (isAsSet && set.value !== undefined) return set.value;
       return control.value.trim() === "" ? undefined : parse(control.value.trim());
     },
   });
@@ -60,10 +64,10 @@ function labelled(control, { label, path, hint, parse, format }) {
  * @param {Options} [options]
  */
 export function textField(label, path, options = {}) {
-  const { hint, suggest, parse = String, format = String, ...attributes } = options;
+  const { hint, suggest, zone, parse = String, format = String, ...attributes } = options;
   const plain = { autocomplete: "off", autocapitalize: "off", spellcheck: "false" };
   const control = el("rows" in attributes ? "textarea" : "input", { ...plain, ...attributes });
-  const node = labelled(control, { label, path, hint, parse, format });
+  const node = labelled(control, { label, path, hint, zone, parse, format });
   if (suggest !== undefined) {
     const list = node.appendChild(el("datalist", { id: newId() }));
     control.setAttribute("list", list.id);
@@ -81,7 +85,17 @@ export const numberField = (label, path, options) =>
 
 /** A duration such as `90s`; it may be set in ms. @type {typeof textField} */
 export const durationField = (label, path, options) =>
-  textField(label, path, { format: durationText, ...options });
+  textField(label, path, { parse: parseDuration, format: durationText, ...options });
+
+/**
+ * The node would take a bare number for ms, which few mean.
+ * @param {string} text
+ */
+function parseDuration(text) {
+  if (!/^\d+(\.\d+)?$/.test(text)) return text;
+  if (Number(text) === 0) return 0;
+  throw new Error(`needs a unit, such as ${text}s, ${text}m or ${text}h`);
+}
 
 /**
  * A duration as the API reads it, exactly.
@@ -93,31 +107,30 @@ export function durationText(value) {
   return `${value / size}${value === 0 ? "s" : unit}`;
 }
 
-/** A moment, typed in the browser's zone. @type {typeof textField} */
-export const momentField = (label, path, options) =>
-  textField(label, path, {
+/** A moment, typed in `zone`, or else in the browser's. @type {typeof textField} */
+export const momentField = (label, path, options = {}) => {
+  const { zone = () => LOCAL_ZONE } = options;
+  return textField(label, path, {
     type: "datetime-local",
     step: 1,
-    hint: `In your time zone, ${LOCAL_ZONE}.`,
+    hint: options.zone ? "In the schedule's time zone." : `In your time zone, ${LOCAL_ZONE}.`,
     parse(text) {
-      const iso = new Date(text).toISOString();
-      if (clock(iso).replace(" ", "T").startsWith(text)) return iso;
-      throw new Error(`does not exist in ${LOCAL_ZONE}: daylight saving skips it`);
+      const iso = instantOf(text, zone());
+      if (iso !== undefined) return iso;
+      throw new Error(`does not exist in ${zone()}: daylight saving skips it`);
     },
-    format: (iso) => clock(iso).replace(" ", "T"),
+    format: (moment) => wallTime(moment, zone()),
     ...options,
   });
+};
 
 /** A time zone; a city's name is enough. @type {typeof textField} */
-export const zoneField = (label, path, options) => {
-  const suggest = ["UTC", ...Intl.supportedValuesOf("timeZone")];
-  /** @param {string} text */
-  const parse = (text) => {
-    const city = `/${text.toLowerCase().replaceAll(" ", "_")}`;
-    return suggest.find((zone) => zone.toLowerCase().endsWith(city)) ?? text;
-  };
-  return textField(label, path, { suggest, parse, ...options });
-};
+export const zoneField = (label, path, options) =>
+  textField(label, path, {
+    suggest: ["UTC", ...Intl.supportedValuesOf("timeZone")],
+    parse: zoneNamed,
+    ...options,
+  });
 
 /** Texts with commas or line breaks between them. @type {typeof textField} */
 export const listField = (label, path, options) =>
@@ -172,17 +185,17 @@ export function checkField(label, path, { hint = "", omitted = false } = {}) {
 
 /**
  * Any number of `choices`, as a list; none is left out of the body. Values that it is set to become choices too.
+ * Its method `offer` replaces the choices.
  * @param {string} label
  * @param {api.FieldPath} path
- * @param {{choices: readonly string[], hint?: import("../parts/dom.js").Child}} options
+ * @param {{choices: readonly string[], hint?: Child, required?: boolean}} options
  */
-export function choicesField(label, path, { choices, hint }) {
+export function choicesField(label, path, { choices, hint, required = false }) {
   const boxes = el("div", { class: "choices" });
   /** @type {string | string[] | undefined} */
   let set;
   /** @param {string | string[]} [values] */
-  const write = (values) => {
-    set = values;
+  const draw = (values) => {
     const ticked = [values ?? []].flat();
     /** @param {string} value */
     const box = (value) =>
@@ -190,16 +203,24 @@ export function choicesField(label, path, { choices, hint }) {
     const all = [...new Set([...choices, ...ticked])];
     show(boxes, all.map((one) => el("label", { class: "choice" }, box(one), el("b", {}, one))));
   };
+  const chosen = () =>
+    findAll("input", boxes).filter(({ checked }) => checked).map(({ value }) => value);
   const read = () => {
-    const values = findAll("input", boxes).filter(({ checked }) => checked).map(({ value }) =>
-      value
-    );
+    const values = chosen();
+    if (required && values.length === 0) throw new Error("choose at least one");
     if (new Set(values).symmetricDifference(new Set([set ?? []].flat())).size === 0) return set;
     return values.length === 0 ? undefined : values;
   };
-  write();
+  draw();
   const parts = [el("legend", {}, label), boxes, hint ? el("small", {}, hint) : null];
-  return bind(el("fieldset", { class: "field" }, parts), path, { read, write });
+  const node = bind(el("fieldset", { class: "field" }, parts), path, {
+    read,
+    write: (values) => draw(set = values),
+    format: (values) => [values].flat().join(", "),
+  });
+  /** @param {readonly string[]} others */
+  const offer = (others) => (choices = others, draw(chosen()));
+  return Object.assign(node, { offer });
 }
 
 /**

@@ -6,8 +6,11 @@
  * @module
  */
 import { ApiError } from "../api.js";
+import { forPage } from "../parts/advice.js";
+import { firstChars } from "../parts/cut.js";
 import { modal } from "../parts/dialogs.js";
-import { button, el, find, findAll, mustFind, show } from "../parts/dom.js";
+import { button, el, find, findAll, mustFind, show, toast } from "../parts/dom.js";
+import { changesOf, isSame, merge } from "./edits.js";
 
 /** @import * as api from "../api_types.ts" */
 /** @import { Child, FieldEvent } from "../parts/dom.js" */
@@ -19,7 +22,8 @@ import { button, el, find, findAll, mustFind, show } from "../parts/dom.js";
 
 /**
  * How a field is read and set; undefined: empty. `read` throws an error that says what it can't read.
- * @typedef {{read: () => FormValue, write: (value: FormValue) => void}} Binding
+ * `format` is the text of a value, as the field would show it.
+ * @typedef {{read: () => FormValue, write: (value: FormValue) => void, format?: (value: FormValue) => string}} Binding
  */
 
 /** @type {WeakMap<Element, Binding>} */
@@ -109,9 +113,102 @@ function withValue(object, path, value) {
  */
 export function writeFields(root, body) {
   for (const node of fieldsOf(root)) {
-    const value = pathOf(node).split(".").reduce((inner, name) => inner?.[name], body);
-    bindings.get(node)?.write(value ?? undefined);
+    bindings.get(node)?.write(valueAt(body, pathOf(node)) ?? undefined);
   }
+}
+
+/**
+ * @param {FormValue} body
+ * @param {string} path
+ * @returns {FormValue}
+ */
+function valueAt(body, path) {
+  return path.split(".").reduce((inner, name) => inner?.[name], body);
+}
+
+/**
+ * The path of a refusal, as fields have it.
+ * @param {string} path
+ */
+function dotted(path) {
+  return path.replaceAll(/\[(\d+)\]/g, ".$1");
+}
+
+/**
+ * The innermost visible field that `path` is in.
+ * @param {Element} root
+ * @param {string} path
+ */
+function fieldAt(root, path) {
+  return findAll(".field[data-path]", root).findLast((one) =>
+    !one.closest("[hidden]") && `${dotted(path)}.`.startsWith(`${fullPath(one)}.`)
+  );
+}
+
+/**
+ * What a form sends. With `current`, which reads it again, `value` is a thing that exists and is edited: `submit` then
+ * gets the current thing with the user's changes, and these changes alone, with null for a field that was emptied.
+ * @template Answer
+ * @typedef {{value?: object, current?: () => Promise<object>,
+ *   submit: (body: FormValue, changes: FormValue) => Promise<Answer>}} Sending
+ */
+
+/**
+ * Sets the fields of `root`, and returns what sends them. That resolves with null if an edit has changed nothing.
+ * @template Answer
+ * @param {Element} root
+ * @param {Pick<Binding, "read" | "write">} fields
+ * @param {Sending<Answer>} sending
+ * @returns {() => Promise<Answer | null>}
+ */
+export function sender(root, { read, write }, { value: opened = {}, current, submit }) {
+  write(opened);
+  let shown = current && read();
+  /** @type {typeof submit} */
+  const send = (body, changes) =>
+    submit(body, changes).catch((error) => Promise.reject(namingItems(error, body)));
+  return async () => {
+    const typed = read();
+    if (current === undefined) return await send(typed, typed);
+    const changes = changesOf(shown, typed);
+    if (changes === undefined) return (toast("Nothing was changed"), null);
+    const now = await current();
+    const { body, conflicts } = merge({ opened, shown, typed, current: now });
+    if (conflicts.length > 0) {
+      write(opened = now);
+      shown = read();
+      write(body);
+      throw new ApiError(409, { errors: conflicts.map((one) => conflictError(root, one)) });
+    }
+    const answer = await send(body, changes);
+    if (!isSame(opened, now)) toast("Changes that were made meanwhile are kept");
+    return answer;
+  };
+}
+
+/**
+ * @param {Element} root
+ * @param {{path: string, value: FormValue}} conflict
+ */
+function conflictError(root, { path, value }) {
+  const field = fieldAt(root, path);
+  const format = field && fullPath(field) === path && bindings.get(field)?.format || JSON.stringify;
+  const how = value === undefined ? "cleared" : `changed to ${firstChars(format(value), 300)}`;
+  return { path, message: `was ${how} while you were editing. Save again to replace that.` };
+}
+
+/**
+ * One field holds a whole list, so a refusal of an item must say which.
+ * @param {Error} error
+ * @param {FormValue} body
+ */
+function namingItems(error, body) {
+  if (!(error instanceof ApiError) || error.fields.length === 0) return error;
+  error.fields = error.fields.map(({ path, message }) => {
+    const item = /\.\d+$/.test(dotted(path)) && valueAt(body, dotted(path));
+    return { path, message: typeof item === "string" ? `"${item}" ${message}` : message };
+  });
+  return error;
 }
 
 /**
@@ -171,37 +268,33 @@ function clearRefusal(root) {
  */
 export function showRefusal(root, error) {
   clearRefusal(root);
-  const fields = [...root.querySelectorAll(".field[data-path]")]
-    .filter((node) => !node.closest("[hidden]"));
   const rest = error.fields?.length ? [] : [error.message];
   for (const { path, message } of error.fields ?? []) {
-    const dotted = `${path.replaceAll(/\[(\d+)\]/g, ".$1")}.`;
-    const node = fields.findLast((one) => dotted.startsWith(`${fullPath(one)}.`));
+    const node = fieldAt(root, path);
     const control = node?.querySelector("input, select, textarea");
     if (!node || !control) {
       rest.push(`${path} ${message}`);
       continue;
     }
     const id = newId();
-    node.append(el("p", { class: "field-error", id, role: "alert" }, message));
+    node.append(el("p", { class: "field-error", id, role: "alert" }, forPage(message)));
     control.setAttribute("aria-invalid", "true");
     control.setAttribute("aria-errormessage", id);
     unfold(control);
   }
-  show(mustFind(".refusal", root), rest.map((text) => el("p", {}, text)));
+  show(mustFind(".refusal", root), rest.map((text) => el("p", {}, forPage(text))));
   find("[aria-invalid]", root)?.focus();
 }
 
 /**
  * A dialog with fields, set to `value`. It stays open until `submit` has succeeded, and resolves with what that
- * returned; with null when it is left.
+ * returned; with null when it is left, or nothing was changed.
  * @template Answer
  * @param {string} title
- * @param {{text?: string, fields: Child, value?: object, confirm: string,
- *   submit: (body: FormValue) => Promise<Answer>}} options
+ * @param {{text?: string, fields: Child, confirm: string} & Sending<Answer>} options
  * @returns {Promise<Answer | null>}
  */
-export function formDialog(title, { text, fields, value = {}, confirm, submit }) {
+export function formDialog(title, { text, fields, confirm, ...sending }) {
   /** @type {PromiseWithResolvers<Answer | null>} */
   const { promise, resolve } = Promise.withResolvers();
   const node = form({
@@ -211,11 +304,15 @@ export function formDialog(title, { text, fields, value = {}, confirm, submit })
       el("button", { class: "button primary" }, confirm),
     ],
     submit: async () => {
-      resolve(await submit(readFields(node, value)));
+      resolve(await send());
       dialog.close();
     },
   });
-  writeFields(node, value);
+  let base = {};
+  const send = sender(node, {
+    read: () => readFields(node, base),
+    write: (value) => writeFields(node, base = value),
+  }, sending);
   const dialog = modal(title, text && el("p", {}, text), node);
   dialog.classList.add("roomy");
   dialog.addEventListener("close", () => resolve(null));

@@ -59,9 +59,12 @@ export function handlerField({ handlers }, placeholder = "Choose or type") {
   return node;
 }
 
-/** @param {Names} names */
-export function queueField({ queues }) {
-  return textField("Queue", "queue", { suggest: queues, placeholder: "default" });
+/**
+ * @param {Names} names
+ * @param {string} [placeholder]
+ */
+export function queueField({ queues }, placeholder = "default") {
+  return textField("Queue", "queue", { suggest: queues, placeholder });
 }
 
 /** A number that was typed is no longer among the rules that the job inherits. */
@@ -109,7 +112,7 @@ export function optionFields() {
  */
 export function jobFields(names, ...more) {
   return [
-    fieldRow(handlerField(names), queueField(names)),
+    fieldRow(handlerField(names), queueField(names, "As the handler says")),
     jsonField("Payload", "payload", { placeholder: 'JSON, such as {"customer": 42}' }),
     folded(
       "More job options",

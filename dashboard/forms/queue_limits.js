@@ -2,7 +2,8 @@
  * QueueLimits: the dialogs in which a queue, or one tenant of it, is limited.
  * @module
  */
-import { ApiError, call, part } from "../api.js";
+import { ApiError, call, get, part } from "../api.js";
+import { forPage } from "../parts/advice.js";
 import { ask } from "../parts/dialogs.js";
 import { act, el, table, toast } from "../parts/dom.js";
 import { checkField, durationText, fieldRow, numberField, textField } from "./fields.js";
@@ -14,7 +15,6 @@ import { nameField } from "./name_field.js";
 const RATE = /^(\d+|\d{1,3}(?:,\d{3})+) *(?:jobs? *)?(?:\/|per|an? |every) *(.+)$/i;
 const CHANGE_COLUMNS = [{ label: "Setting" }, { label: "Now" }, { label: "After the reset" }];
 const BURST = /^(.*?)[ ,]*burst[ :]*(.*)$/i;
-const NONE = { concurrency: null, rate: null };
 
 /**
  * 600 per minute.
@@ -71,17 +71,7 @@ function limitFields(prefix = "", whose = "") {
 async function put(name, body) {
   const { warnings = [] } = await call("PUT", `/queue/${part(name)}`, { body });
   toast(`Saved ${name}`);
-  for (const text of warnings) toast(warningText(text), "bad");
-}
-
-/**
- * A warning about a queue, with the dashboard's button in place of the command.
- * @param {string} text
- */
-function warningText(text) {
-  return `Warning: ${
-    text.replace(/run: orrery queue \S+ --reset --dry-run$/, "choose Reset on the page Queues")
-  }.`;
+  for (const text of warnings) toast(`Warning: ${text}.`, "bad");
 }
 
 /**
@@ -92,7 +82,8 @@ function configurationNote({ limitsFrom, warnings = [] }) {
   const usual = limitsFrom === "store"
     ? "This queue's limits were changed through the API, so edits of cluster.json don't apply until you reset it."
     : "This queue's limits come from cluster.json. Once you set any here, edits of that file don't apply until you reset the queue.";
-  return limitsFrom && el("p", { class: "note" }, warnings[0] ? warningText(warnings[0]) : usual);
+  const text = warnings[0] ? `Warning: ${forPage(warnings[0])}.` : usual;
+  return limitsFrom && el("p", { class: "note" }, text);
 }
 
 /**
@@ -125,9 +116,15 @@ export async function resetLimits({ name }, load) {
 /**
  * The limits of a queue, and of each of its tenants.
  * @param {api.Queue | null} queue null: a new one
- * @param {string[]} [taken] names that a new one can't have
  */
-export function editLimits(queue, taken = []) {
+export function editLimits(queue) {
+  /** @param {api.Queue} queue */
+  const limitsOf = ({ concurrency, rate, weight, perKey }) => ({
+    concurrency,
+    rate,
+    weight,
+    perKey,
+  });
   return formDialog(queue === null ? "New queue" : `Limits of ${queue.name}`, {
     text:
       "Limits apply to all nodes together; leave a field empty for no limit. A tenant is a concurrency key of the queue's jobs.",
@@ -149,12 +146,15 @@ export function editLimits(queue, taken = []) {
           "Jobs that a tenant's job calls or submits into this queue get its key, and so its limits and its pause.",
       }),
     ],
-    value: queue ?? { perKey: { inherit: true } },
+    value: queue ? limitsOf(queue) : { perKey: { inherit: true } },
+    current: queue ? async () => limitsOf(await get(`/queue/${part(queue.name)}`)) : undefined,
     confirm: "Set",
-    /** @param {api.QueueUpdate & {name?: string}} values */
-    submit({ name = "", concurrency = null, rate = null, weight = null, perKey }) {
-      if (taken.includes(name)) throw new Error(`The queue ${name} already exists.`);
-      return put(name, { concurrency, rate, weight, perKey: { ...NONE, ...perKey } });
+    /** @param {api.QueueUpdate & {name: string}} values */
+    async submit({ name, ...limits }, changes) {
+      if (queue !== null) return await put(queue.name, changes);
+      const { queues } = await get("/queues");
+      if (!queues.some((one) => one.name === name)) return await put(name, limits);
+      throw new Error(`The queue ${name} already exists.`);
     },
   });
 }
@@ -165,8 +165,10 @@ export function editLimits(queue, taken = []) {
  * @param {{key?: string, known?: string[]}} which without `key` it is asked for, and `known` ones are offered
  */
 export function editTenantLimits(queue, { key, known = [] }) {
-  const { name, keys = {} } = queue;
+  const { name } = queue;
   const isNew = key === undefined;
+  /** @param {api.Queue} queue */
+  const limitsIn = ({ keys = {} }) => !isNew && Object.hasOwn(keys, key) ? keys[key] : {};
   const title = `${isNew ? "Limit a tenant" : `Limits of ${key}`} in queue "${name}"`;
   return formDialog(title, {
     text: "Overrides the per-tenant limits. Leave a field empty to keep that limit.",
@@ -180,13 +182,13 @@ export function editTenantLimits(queue, { key, known = [] }) {
       }),
       limitFields(),
     ],
-    value: isNew ? {} : { key, ...(Object.hasOwn(keys, key) && keys[key]) },
+    value: limitsIn(queue),
+    current: isNew ? undefined : async () => limitsIn(await get(`/queue/${part(name)}`)),
     confirm: "Set",
-    /** @param {NonNullable<api.QueueUpdate["perKey"]> & {key?: string}} values */
-    async submit({ key = "", ...limits }) {
+    async submit(_, { key: tenant = key, ...limits }) {
       if (isNew && Object.keys(limits).length === 0) throw new Error("Set at least one limit.");
       try {
-        await put(name, { keys: { [key]: isNew ? limits : { ...NONE, ...limits } } });
+        await put(name, { keys: { [tenant]: limits } });
       } catch (error) {
         if (!(error instanceof ApiError) || error.fields.length === 0) throw error;
         // The API names the fields as keys.TENANT.rate.per.

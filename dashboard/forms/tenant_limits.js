@@ -2,7 +2,7 @@
  * TenantLimits: the dialogs in which tenants are limited over all queues.
  * @module
  */
-import { call, part } from "../api.js";
+import { call, get, part } from "../api.js";
 import { toast } from "../parts/dom.js";
 import { fieldRow, textField } from "./fields.js";
 import { formDialog } from "./form.js";
@@ -52,32 +52,23 @@ export function setAt(limits, level) {
   return Object.fromEntries(names.map((name) => [name, limits[name] ?? "none"]));
 }
 
-/**
- * Sends only what the user has changed, so that it undoes nobody's change of the other limit.
- * @param {FormValue} before
- * @param {FormValue} after
- * @param {(body: api.TenantUpdate) => Promise<api.TenantDefaults>} send
- */
-async function save(before, after, send) {
-  const changed = NAMES.filter((name) => before[name] !== after[name]);
-  if (changed.length === 0) return;
-  const { warnings = [] } = await send(
-    Object.fromEntries(changed.map((name) => [name, after[name] ?? null])),
-  );
+/** @param {api.TenantDefaults} answer */
+function saved({ warnings = [] }) {
   toast("Saved the limits");
   for (const text of warnings) toast(`Warning: ${text}.`, "bad");
 }
 
 /** @param {api.TenantDefaults} defaults */
 export function editDefaults(defaults) {
-  const [value, query] = [setAt(defaults, "default"), { namespace: defaults.namespace }];
+  const query = { namespace: defaults.namespace };
   const unset = defaults.namespace === null ? "that of cluster.json, if it has one" : "none";
   return formDialog(`Default limits in ${placeOf(defaults)}`, {
     text: `Each tenant has these limits, unless it has its own. An empty limit is ${unset}.`,
     fields: limitFields(),
-    value,
+    value: setAt(defaults, "default"),
+    current: async () => setAt(await get("/tenants", { ...query, limit: 1 }), "default"),
     confirm: "Set",
-    submit: (after) => save(value, after, (body) => call("PUT", "/tenants", { query, body })),
+    submit: (_, body) => call("PUT", "/tenants", { query, body }).then(saved),
   });
 }
 
@@ -86,7 +77,6 @@ export function editDefaults(defaults) {
  */
 export function editTenant(tenant) {
   const isNew = !("key" in tenant);
-  const value = isNew ? {} : { key: tenant.key, ...setAt(tenant, "tenant") };
   const query = { namespace: tenant.namespace };
   const title = `${isNew ? "Limit a tenant" : `Limits of ${tenant.key}`} in ${placeOf(tenant)}`;
   return formDialog(title, {
@@ -98,11 +88,14 @@ export function editTenant(tenant) {
       textField("Tenant", "key", { required: true, hint: "The concurrency key of its jobs." }),
       limitFields(),
     ],
-    value,
+    value: isNew ? {} : setAt(tenant, "tenant"),
+    current: isNew
+      ? undefined
+      : async () => setAt(await get(tenantPath(tenant.key), query), "tenant"),
     confirm: "Set",
-    async submit({ key = "", ...after }) {
-      if (isNew && Object.keys(after).length === 0) throw new Error("Set at least one limit.");
-      await save(value, after, (body) => call("PUT", tenantPath(key), { query, body }));
+    async submit(_, { key = "", ...body }) {
+      if (Object.keys(body).length === 0) throw new Error("Set at least one limit.");
+      saved(await call("PUT", tenantPath(isNew ? key : tenant.key), { query, body }));
     },
   });
 }

@@ -4,11 +4,11 @@
  */
 import { get, part, post } from "../api.js";
 import { askSilence } from "../forms/alert_forms.js";
+import { textField } from "../forms/fields.js";
+import { formDialog } from "../forms/form.js";
 import { pathOf } from "../parts/alert_lines.js";
 import { settingsCards } from "../parts/alert_settings.js";
-import { ask } from "../parts/dialogs.js";
 import {
-  act,
   badge,
   button,
   card,
@@ -21,6 +21,7 @@ import {
   refresh,
   show,
   table,
+  toast,
 } from "../parts/dom.js";
 import { clock, count, many, moment } from "../parts/format.js";
 import { areValuesHidden } from "../settings.js";
@@ -193,13 +194,13 @@ function delivery(name, { state, error, jobId }) {
  * @param {() => unknown} load
  */
 async function close(alert, load) {
-  const values = await ask("Close this alert?", {
+  const closed = await formDialog("Close this alert?", {
     text:
       `${alert.kind} of ${alert.rule}: its channels are notified that it is closed. Use this for an alert that can't resolve itself, such as that of a removed node.`,
-    fields: [{ label: "Why (optional)", name: "note", maxlength: 500 }],
+    fields: textField("Why (optional)", "note", { maxlength: 500 }),
     confirm: "Close",
+    submit: (body) => post(`/alerts/${part(alert.id)}/close`, body),
   });
-  if (values === null) return;
-  const note = values.note === "" ? {} : { note: values.note };
-  await act(() => post(`/alerts/${part(alert.id)}/close`, note), "Closed", load);
+  if (closed !== null) toast("Closed");
+  await load();
 }

@@ -6,7 +6,7 @@ import { ApiError, call, get, part, post } from "../api.js";
 import { eventChoice } from "../forms/calendar_events.js";
 import { listField } from "../forms/fields.js";
 import { contentOf, fileField } from "../forms/file_field.js";
-import { formDialog, showRefusal } from "../forms/form.js";
+import { bind, formDialog, showRefusal } from "../forms/form.js";
 import { nameField } from "../forms/name_field.js";
 import { ask } from "../parts/dialogs.js";
 import {
@@ -125,9 +125,12 @@ function editCalendar(calendar) {
     hint: "Such as 2027-12-25, separated by commas or line breaks.",
   });
   const text = mustFind("textarea", dates);
-  const eventsPlace = el("div", {});
-  /** @type {ReturnType<typeof eventChoice> | null} of the .ics file that was chosen last */
-  let events = null;
+  /** @type {Set<ReturnType<typeof eventChoice>>} one for each .ics file */
+  const files = new Set();
+  const filesPlace = bind(el("div", { class: "form" }), "files", {
+    read: () => files.size || undefined,
+    write: () => {},
+  });
   /** @param {api.CalendarFileRead} read */
   const addDates = ({ dates, problem }) => {
     if (problem !== undefined) {
@@ -144,9 +147,11 @@ function editCalendar(calendar) {
     try {
       const sent = { fileName: file.name, content: await contentOf(file) };
       const read = await post("/files/calendar", { ...sent, preview: true });
-      events = read.events?.length ? eventChoice(sent, read) : null;
-      show(eventsPlace, events?.node);
-      if (events === null) addDates(read);
+      if (read.events?.length) {
+        const events = eventChoice(sent, read, () => files.delete(events));
+        files.add(events);
+        filesPlace.append(events.node);
+      } else addDates(read);
     } catch (error) {
       showRefusal(form, error);
     }
@@ -157,17 +162,18 @@ function editCalendar(calendar) {
       calendar === null && nameField("name", { required: true }),
       dates,
       fileField("Add from a file", { hint: ".ics, .csv, .json or .txt", chosen: add }),
-      eventsPlace,
+      filesPlace,
     ],
     value: calendar ?? {},
+    current: calendar ? () => get(`/calendar/${part(calendar.name)}`) : undefined,
     confirm: "Save",
     /** @param {api.CalendarRequest & {name?: string}} values */
-    async submit({ name, dates }) {
+    async submit({ name, dates = [] }) {
       const others = calendar === null ? (await get("/calendars")).calendars : [];
       if (others.some((one) => one.name === name)) {
         throw new Error(`The calendar ${name} already exists.`);
       }
-      const all = events === null ? dates : [...dates ?? [], ...await events.dates()];
+      const all = dates.concat(...await Promise.all([...files].map((file) => file.dates())));
       return await call("PUT", `/calendar/${part(name ?? "")}`, { body: { dates: all } });
     },
   });

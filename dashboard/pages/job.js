@@ -3,6 +3,7 @@
  * @module
  */
 import { get, part } from "../api.js";
+import { forPage } from "../parts/advice.js";
 import {
   arrange,
   card,
@@ -201,7 +202,9 @@ function notes(job) {
     ? []
     : [". ", link(`/jobs/${part(waiting.blockedBy)}`, "Open the blocking job")];
   return [
-    waiting === null ? null : el("p", { class: "note" }, `Waiting: ${waiting.detail}`, ...blocker),
+    waiting === null
+      ? null
+      : el("p", { class: "note" }, `Waiting: ${forPage(waiting.detail)}`, ...blocker),
     openListNote(job),
     signalsNote(job),
     job.heldSince && heldNote(job),

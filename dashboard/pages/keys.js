@@ -5,6 +5,9 @@
  * @module
  */
 import { call, get, part, post, signIn } from "../api.js";
+import { stillThere } from "../forms/edits.js";
+import { listField, textField } from "../forms/fields.js";
+import { bind, formDialog } from "../forms/form.js";
 import { ask } from "../parts/dialogs.js";
 import {
   act,
@@ -130,36 +133,39 @@ function limits({ rate, handlers, queue, waitingMax }) {
   return told.length === 0 ? el("span", { class: "muted" }, "none") : told.join("; ");
 }
 
-/**
- * The form's part that says what a key may do.
- * @param {Grant} grant
- */
-function grantFields({ scopes, namespaces, handlers, expires }) {
-  /** @param {readonly string[] | null} list */
-  const listed = (list) => (list ?? []).join(", ");
+/** The form's part that says what a key may do. */
+function grantFields() {
+  /** @param {string} text */
+  const parse = (text) => text.split(/[\s,]+/).filter((name) => name !== "");
+  return [
+    scopesField(),
+    listField("Namespaces (empty: all queues)", "namespaces", { parse }),
+    listField("Allowed handlers (empty: any)", "handlers", { parse }),
+    textField("Expires (empty: never)", "expires", { placeholder: "90d, or 2027-12-31T00:00:00Z" }),
+  ];
+}
+
+function scopesField() {
   /** @param {typeof SCOPES[number]} scope */
   const box = ([name, what]) =>
     el(
       "label",
       { class: "choice" },
-      el("input", { type: "checkbox", name, checked: scopes.includes(name) }),
+      el("input", { type: "checkbox", name }),
       el("span", {}, el("b", {}, name), ` ${what}`),
     );
-  return [
-    el("fieldset", { onchange: untickOthers }, el("legend", {}, "Scopes"), SCOPES.map(box)),
-    { label: "Namespaces (empty: all queues)", name: "namespaces", value: listed(namespaces) },
-    {
-      label: "Allowed handlers (empty: any)",
-      name: "handlers",
-      value: listed(handlers),
+  const parts = [el("legend", {}, "Scopes"), SCOPES.map(box)];
+  const node = el("fieldset", { class: "field", onchange: untickOthers }, parts);
+  const boxes = findAll("input", node);
+  return bind(node, "scopes", {
+    read() {
+      const scopes = boxes.filter(({ checked }) => checked).map(({ name }) => name);
+      if (scopes.length === 0) throw new Error("choose at least one");
+      return scopes;
     },
-    {
-      label: "Expires (empty: never)",
-      name: "expires",
-      value: expires ?? "",
-      placeholder: "90d, or 2027-12-31T00:00:00Z",
-    },
-  ];
+    write: (scopes) => boxes.forEach((one) => one.checked = scopes.includes(one.name)),
+    format: (scopes) => scopes.join(", "),
+  });
 }
 
 /**
@@ -180,21 +186,11 @@ async function isOpen() {
 }
 
 /**
- * What the form says, in the terms of the API.
- * @param {Record<string, string>} values
+ * @param {api.Key} key
  * @returns {Grant}
  */
-function grantOf(values) {
-  /** @param {string} text */
-  const names = (text) => text.split(/[\s,]+/).filter((name) => name !== "");
-  /** @param {string} text */
-  const listed = (text) => names(text).length === 0 ? null : names(text);
-  return {
-    scopes: SCOPES.map(([name]) => name).filter((name) => values[name] !== undefined),
-    namespaces: listed(values.namespaces),
-    handlers: listed(values.handlers),
-    expires: values.expires.trim() || null,
-  };
+function grantOf({ scopes, namespaces, handlers, expires }) {
+  return { scopes, namespaces, handlers, expires };
 }
 
 /** @param {() => unknown} load */
@@ -202,55 +198,49 @@ async function create(load) {
   const isFirst = await isOpen();
   /** @type {Grant["scopes"]} */
   const scopes = isFirst ? ["read", "write", "admin"] : ["read", "write"];
-  const nothing = { namespaces: null, handlers: null, expires: null };
-  const values = await ask(isFirst ? "The first key" : "New key", {
+  const made = await formDialog(isFirst ? "The first key" : "New key", {
     text: isFirst
       ? "After this, every request needs a key. You will use this key to create all others."
       : "",
     fields: [
-      { label: "Name", name: "name", required: true, maxlength: 100, placeholder: "ci" },
-      ...grantFields({ scopes, ...nothing }),
+      textField("Name", "name", { required: true, maxlength: 100, placeholder: "ci" }),
+      grantFields(),
     ],
+    value: { scopes },
     confirm: "Create the key",
+    submit: (body) => post("/key", body),
   });
-  if (values === null) return;
-  try {
-    const { name, key } = await post("/key", { name: values.name.trim(), ...grantOf(values) });
-    if (isFirst) signIn(key);
-    await ask(`The key ${name}`, {
-      text: "Copy it now: it is not stored and can't be shown again." +
-        (isFirst ? " This tab uses it from now on." : ""),
-      fields: [el("p", { class: "secret" }, copyable(key, "the key"))],
-      confirm: "I have copied it",
-      cancel: null,
-    });
-    if (isFirst) return location.reload();
-  } catch (error) {
-    toast(error.message, "bad");
-  }
+  if (made === null) return;
+  const { name, key } = made;
+  if (isFirst) signIn(key);
+  await ask(`The key ${name}`, {
+    text: "Copy it now: it is not stored and can't be shown again." +
+      (isFirst ? " This tab uses it from now on." : ""),
+    fields: [el("p", { class: "secret" }, copyable(key, "the key"))],
+    confirm: "I have copied it",
+    cancel: null,
+  });
+  if (isFirst) return location.reload();
   await load();
 }
 
 /**
- * Only what was changed is sent.
  * @param {api.Key} key
  * @param {() => unknown} load
  */
 async function change(key, load) {
   const { name } = key;
-  const values = await ask(`Change ${name}`, {
+  const changed = await formDialog(`Change ${name}`, {
     text: "The change applies on every node within a second.",
-    fields: grantFields(key),
+    fields: grantFields(),
+    value: grantOf(key),
+    current: async () => grantOf(stillThere(name, (await get("/keys")).keys)),
     confirm: "Change",
+    submit: (_, body) => call("PUT", `/key/${part(name)}`, { body }),
   });
-  if (values === null) return;
-  const changed = Object.entries(grantOf(values))
-    .filter(([field, value]) =>
-      JSON.stringify(value) !== JSON.stringify(key[/** @type {keyof Grant} */ (field)])
-    );
-  if (changed.length === 0) return;
-  const body = Object.fromEntries(changed);
-  await act(() => call("PUT", `/key/${part(name)}`, { body }), `Saved ${name}`, load);
+  if (changed === null) return;
+  toast(`Saved ${name}`);
+  await load();
 }
 
 /**

@@ -59,12 +59,10 @@ const COLUMNS = [
 /** @param {import("../app.js").Page} page */
 export function queuesPage(page) {
   const list = el("div", { class: "stack" }, loading());
-  /** @type {string[]} */
-  let names = [];
   const activity = queueActivity(page, () => load());
   const backlogs = backlogsCard(page);
   const tenants = new Tenants(page.signal, () => load());
-  const add = button("New queue…", () => editLimits(null, names).then(load), { needs: "admin" });
+  const add = button("New queue…", () => editLimits(null).then(load), { needs: "admin" });
   show(
     page.view,
     page.head("Queues", [pauseAllButton(() => load()), add]),
@@ -104,7 +102,6 @@ export function queuesPage(page) {
         get("/jobs/counts", {}, page.signal),
         get("/jobs/counts", { waitingFor: "any" }, page.signal),
       ]);
-      names = queues.map(({ name }) => name);
       shown = { queues, pauses, counts, waiting };
       backlogs.follow(queues);
       draw();

@@ -7,6 +7,8 @@ import { firesList, warningNote } from "../editors/fires.js";
 import { planGraph } from "../editors/flow_editor.js";
 import { ruleText } from "../editors/rule_fields.js";
 import { backfill } from "../forms/backfill.js";
+import { textField } from "../forms/fields.js";
+import { formDialog } from "../forms/form.js";
 import { firstChars } from "../parts/cut.js";
 import { ask } from "../parts/dialogs.js";
 import {
@@ -28,6 +30,7 @@ import {
   select,
   show,
   table,
+  toast,
 } from "../parts/dom.js";
 import { count, fullMoment, many, moment, span, zonedClock } from "../parts/format.js";
 import { areValuesHidden } from "../settings.js";
@@ -393,15 +396,14 @@ function runsTable(jobs, { timezone }) {
 function switches(schedule, load) {
   const path = /** @type {const} */ (`/schedule/${part(schedule.id)}`);
   const pause = async () => {
-    const values = await ask("Pause this schedule?", {
+    const paused = await formDialog("Pause this schedule?", {
       text: "Runs that fall in the pause are not caught up.",
-      fields: [{ label: "Why (optional)", name: "note", maxlength: 500 }],
+      fields: textField("Why (optional)", "note", { maxlength: 500 }),
       confirm: "Pause",
+      submit: (body) => post(`${path}/pause`, body),
     });
-    if (values !== null) {
-      const note = values.note === "" ? {} : { note: values.note };
-      await act(() => post(`${path}/pause`, note), "Paused", load);
-    }
+    if (paused !== null) toast("Paused");
+    await load();
   };
   const remove = async () => {
     const agreed = await ask("Delete this schedule?", {
@@ -423,7 +425,7 @@ function switches(schedule, load) {
         needs: "write",
       })
       : button("Pause…", pause, { needs: "write" }),
-    button("Backfill…", () => backfill(path, load), { needs: "write" }),
+    button("Backfill…", () => backfill(schedule, load), { needs: "write" }),
     isDeclared(schedule) ? null : button("Delete…", remove, { kind: "danger", needs: "write" }),
   ];
 }

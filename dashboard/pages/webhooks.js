@@ -128,10 +128,13 @@ function commands(webhook, load) {
     const { delivered, error } = await post(`${path}/test`);
     if (!delivered) throw new Error(`Not delivered: ${error}`);
   };
+  /** @param {api.Webhook} webhook */
+  const settingsOf = (webhook) => Object.fromEntries(SETTINGS.map((name) => [name, webhook[name]]));
   const edit = () =>
     formDialog(`Edit ${id}`, {
       fields: settingFields("Leave empty to keep the current one."),
-      value: Object.fromEntries(SETTINGS.map((name) => [name, webhook[name]])),
+      value: settingsOf(webhook),
+      current: () => get(path).then(settingsOf),
       confirm: "Save",
       submit: (body) => call("PUT", path, { body }),
     }).then(done("Saved"));

@@ -34,7 +34,7 @@ export function settingsCards(settings, load) {
   const edit = (what, name) => async () => {
     const saved = what === "rule"
       ? editRule(settings, rules.find((one) => one.name === name))
-      : editChannel(settings, channels.find((one) => one.name === name), load);
+      : editChannel(channels.find((one) => one.name === name), load);
     return await saved && load();
   };
   /** @param {"rule" | "channel"} what @param {api.AlertRule | api.AlertChannel} one */

@@ -2,6 +2,7 @@
  * Dom: makes elements, and the few widgets that every page has. User text only ever becomes text nodes.
  * @module
  */
+import { forPage } from "./advice.js";
 
 /**
  * What an element may hold; lists may nest, null and false are left out.
@@ -423,7 +424,7 @@ export function toast(text, kind = "good") {
   const top = [...document.querySelectorAll("dialog[open]")].at(-1) ?? document.body;
   if (top !== document.body) top.addEventListener("close", () => document.body.append(toasts));
   if (toasts.parentNode !== top) top.append(toasts);
-  const one = el("div", { class: `toast ${kind}` }, text);
+  const one = el("div", { class: `toast ${kind}` }, forPage(text));
   toasts.append(one);
   setTimeout(() => one.remove(), kind === "bad" ? 8_000 : 4_000);
 }

@@ -2,7 +2,7 @@
  * JobCommands: what can be done with one job, as buttons.
  * @module
  */
-import { call, part, post } from "../api.js";
+import { call, get, part, post } from "../api.js";
 import { fieldRow, momentField } from "../forms/fields.js";
 import { formDialog } from "../forms/form.js";
 import { loadNames, optionFields, queueField } from "../forms/job_fields.js";
@@ -169,11 +169,14 @@ async function cancel({ id, name, state, upfront, collected }, load) {
 }
 
 /**
- * Only what was changed is sent.
  * @param {api.Job} job
  * @param {() => unknown} load
  */
 async function change(job, load) {
+  const path = /** @type {const} */ (`/job/${part(job.id)}`);
+  const names = /** @type {(keyof typeof EMPTY)[]} */ (Object.keys(EMPTY));
+  /** @param {api.Job} job */
+  const settingsOf = (job) => Object.fromEntries(names.map((name) => [name, job[name]]));
   const changed = await formDialog("Change this job", {
     text: "The change applies only if the job has not started yet.",
     fields: [
@@ -184,14 +187,16 @@ async function change(job, load) {
       }),
       optionFields(),
     ],
-    value: job,
+    value: settingsOf(job),
+    current: () => get(path).then(settingsOf),
     confirm: "Change",
-    submit(given) {
-      const changes = /** @type {(keyof typeof EMPTY)[]} */ (Object.keys(EMPTY)).flatMap((name) => {
-        const value = given[name] ?? EMPTY[name];
-        return JSON.stringify(value) === JSON.stringify(job[name]) ? [] : [[name, value]];
-      });
-      return call("PATCH", `/job/${part(job.id)}`, { body: Object.fromEntries(changes) });
+    submit(_, changes) {
+      // The node knows which rules the job inherits now.
+      delete changes.retry?.inherit;
+      const body = Object.fromEntries(
+        names.filter((name) => name in changes).map((name) => [name, changes[name] ?? EMPTY[name]]),
+      );
+      return call("PATCH", path, { body });
     },
   });
   if (changed === null) return;

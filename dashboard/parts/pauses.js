@@ -3,7 +3,7 @@
  * @module
  */
 import { call, part, post } from "../api.js";
-import { selectField, textField } from "../forms/fields.js";
+import { durationField, selectField, textField } from "../forms/fields.js";
 import { formDialog } from "../forms/form.js";
 import { settings } from "../settings.js";
 import { act, button, toast } from "./dom.js";
@@ -15,7 +15,7 @@ const KIND_NAMES = { queue: "Queue", handler: "Handler", tenant: "Tenant", worke
 
 /** The field of a dialog that gives its pause an end. */
 export function lengthField() {
-  return textField("Resume after (optional)", "for", { hint: "For example, 30m or 2h." });
+  return durationField("Resume after (optional)", "for", { hint: "For example, 30m or 2h." });
 }
 
 /**

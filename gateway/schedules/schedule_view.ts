@@ -36,6 +36,7 @@ import {
 import type { ScheduleState } from "../../actors/schedule/state.ts";
 import type { LedgerLine, ScheduleRecord } from "../../services/schedules/service.ts";
 import { slaTermsView, termsView } from "../jobs/job_view.ts";
+import type { JobOptions } from "./schedule_responses.ts";
 import { iso, isoOrNull } from "../schemas/moment.ts";
 
 /** The JSON text of `record`. */
@@ -142,14 +143,23 @@ function ruleView(rule: ScheduleRule) {
 
 /** The job's JSON text, in the words of the request (gateway.V4). */
 function templateText(job: JobTemplate): string {
-  const remainder = JSON.stringify({
+  const remainder = JSON.stringify(optionsView(job));
+  return `{"name":${JSON.stringify(job.name)},"payload":${job.payload},${remainder.slice(1)}`;
+}
+
+/** The options of a schedule's job, or of its flow's first job, as the schedule shows them. */
+export function jobOptionsView({ job, flow }: ScheduleSpec): JobOptions {
+  return optionsView(flow === undefined ? job : keptForFlow(job)) as JobOptions;
+}
+
+function optionsView(job: JobTemplate) {
+  return {
     queue: job.queue,
     priority: job.priority,
     tags: job.tags,
     ...given(termsView(job)),
     sla: slaTermsView(job),
-  });
-  return `{"name":${JSON.stringify(job.name)},"payload":${job.payload},${remainder.slice(1)}`;
+  };
 }
 
 /** The fields that have a value. */

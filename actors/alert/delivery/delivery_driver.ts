@@ -222,8 +222,8 @@ async function sendEmail(
 function redacted(error: unknown, secrets: Secrets): unknown {
   if (error instanceof AddressRefusedError) {
     return new DeliveryError(
-      "the receiver's address is private: to allow it, set the channel's allowPrivate, or " +
-        "webhooks.allowPrivate for channels created through the API",
+      "the receiver's address is private: to allow it, set webhooks.allowPrivate in the nodes' " +
+        "configuration file, or allowPrivate of a channel that is defined there",
     );
   }
   const clean = (text: string) => secrets.clean(text);

@@ -317,7 +317,7 @@ function outcomeOf({ status, headers, body }: Answer, secrets: Secrets, nowMs: n
 
 function redacted(error: unknown, secrets: Secrets): string {
   if (error instanceof AddressRefusedError) {
-    return "the receiver's address is private: set webhooks.allowPrivate to allow it";
+    return "the receiver's address is private: set webhooks.allowPrivate in the nodes' configuration file to allow it";
   }
   return secrets.clean(error instanceof Error ? error.message : String(error));
 }

@@ -4002,6 +4002,99 @@ export interface components {
              * @enum {string}
              */
             readonly change?: "created" | "changed" | "unchanged";
+            /** @description The options of its job, or of its flow's first job, with the defaults filled in. Absent if neither is given. */
+            readonly jobOptions?: {
+                readonly queue: string;
+                readonly priority: number;
+                readonly tags: readonly string[];
+                /** @enum {string} */
+                readonly delivery: "at-least-once" | "at-most-once";
+                readonly retry: {
+                    readonly attempts: number;
+                    /** @enum {string} */
+                    readonly backoff: "exponential" | "fixed";
+                    /**
+                     * Format: int64
+                     * @description Milliseconds.
+                     */
+                    readonly base: number;
+                    readonly factor: number;
+                    /**
+                     * Format: int64
+                     * @description Milliseconds.
+                     */
+                    readonly max: number;
+                    readonly jitter: number;
+                    readonly on: readonly string[];
+                    readonly notOn: readonly string[];
+                    /**
+                     * @description Only if the job has its own. Otherwise its handler's applies.
+                     * @enum {string}
+                     */
+                    readonly exhausted?: "fail" | "hold";
+                    /** @description The rules that follow the handler, beside the job's own. */
+                    readonly inherit?: readonly ("attempts" | "backoff" | "base" | "factor" | "max" | "jitter" | "on" | "notOn")[];
+                };
+                /**
+                 * Format: int64
+                 * @description Milliseconds.
+                 */
+                readonly timeout?: number;
+                /**
+                 * Format: int64
+                 * @description Milliseconds.
+                 */
+                readonly idleTimeout?: number;
+                readonly retention: {
+                    /**
+                     * Format: int64
+                     * @description Milliseconds.
+                     */
+                    readonly completed: number;
+                    /**
+                     * Format: int64
+                     * @description Milliseconds.
+                     */
+                    readonly failed: number;
+                };
+                readonly concurrencyKey?: string;
+                readonly metadata?: {
+                    readonly [key: string]: string;
+                };
+                readonly traceContext?: {
+                    readonly [key: string]: string;
+                };
+                /**
+                 * Format: int64
+                 * @description Only if it was given as a duration.
+                 */
+                readonly expires?: number;
+                readonly maxPostponements?: number;
+                /** @description Only ever false: its payload was submitted as a whole list. */
+                readonly collect?: boolean;
+                readonly sla: {
+                    /**
+                     * Format: int64
+                     * @description Milliseconds.
+                     */
+                    readonly startWithin?: number;
+                    /**
+                     * Format: int64
+                     * @description Milliseconds.
+                     */
+                    readonly finishWithin?: number;
+                    /**
+                     * Format: int64
+                     * @description Milliseconds.
+                     */
+                    readonly succeedWithin?: number;
+                    /**
+                     * Format: int64
+                     * @description Milliseconds.
+                     */
+                    readonly cancelAfter?: number;
+                };
+            };
             /** @description Warnings about settings that may not behave as you expect. */
             readonly warnings?: readonly string[];
         };

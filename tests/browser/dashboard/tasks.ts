@@ -1,14 +1,12 @@
 /** A week's ordinary tasks, done in the dashboard alone, on one node that is never restarted. */
 import assert from "node:assert/strict";
-import { Buffer } from "node:buffer";
-import type { Page } from "../deps.ts";
 import { picture } from "../../support/browser.ts";
-import type { Client } from "../../support/client.ts";
 import type { Visit } from "../../support/dashboard_look.ts";
 import { LONG_NUMBER } from "../../support/dashboard_node.ts";
 import { eventually } from "../../support/eventually.ts";
 import { Receiver } from "../../support/receiver.ts";
 import { LONG } from "../../support/test_length.ts";
+import { User } from "./user.ts";
 
 /** The handler "bill", which the tasks need. */
 export const BILL = `export default { name: "bill", async run(ctx, { customer, iban }) {
@@ -19,45 +17,6 @@ const WORKBOOK = new URL(
   import.meta.url,
 );
 const ROWS = LONG ? 5_000 : 600;
-
-/** Somebody at the page, who goes by what it says. */
-class User {
-  constructor(readonly page: Page, readonly client: Client, readonly receiver: Receiver) {}
-
-  async follow(...names: string[]): Promise<void> {
-    for (const name of names) {
-      await this.page.getByRole("link", { name: new RegExp(`^${name}`) }).first().click();
-    }
-  }
-
-  press(name: string): Promise<void> {
-    return this.page.getByRole("button", { name, exact: true }).last().click();
-  }
-
-  field(label: string) {
-    return this.page.getByLabel(label, { exact: true }).filter({ visible: true }).last();
-  }
-
-  async fill(values: Readonly<Record<string, string>>): Promise<void> {
-    for (const [label, text] of Object.entries(values)) await this.field(label).fill(text);
-  }
-
-  upload(label: string, { name, text }: { name: string; text: string }): Promise<void> {
-    return this.field(label).setInputFiles({
-      name,
-      mimeType: "text/csv",
-      buffer: Buffer.from(text),
-    });
-  }
-
-  sees(text: string | RegExp): Promise<void> {
-    return this.page.getByText(text).filter({ visible: true }).first().waitFor();
-  }
-
-  async stored(path: string): Promise<Record<string, unknown>> {
-    return (await this.client.request<Record<string, unknown>>(path)).body;
-  }
-}
 
 async function schedulesReport(user: User): Promise<void> {
   await user.follow("Schedules", "New schedule");
