@@ -7,7 +7,9 @@
  */
 import { compareClocks } from "./clock_offset.js";
 import { createParser } from "./deps.js";
+import { toast } from "./parts/dom.js";
 import { clickEnded } from "./parts/press.js";
+import { Write } from "./unanswered.js";
 
 /** @import * as api from "./api_types.ts" */
 
@@ -22,18 +24,26 @@ import { clickEnded } from "./parts/press.js";
  * @typedef {{onEvents: (events: ServerEvent<Data>[]) => void, after?: string | null, signal: AbortSignal}} Following
  */
 /** @typedef {"off" | "connecting" | "live" | "refused"} StreamState */
+/** @typedef {RequestInit & {headers: Record<string, string>}} Init */
+/** @typedef {Partial<api.Problem> & {id?: string, repeatable?: boolean}} Problem */
 
 const KEY = "orrery.key";
 const RECONNECT_MS = { min: 500, max: 10_000 };
+/** Posts that change nothing, besides dry runs. */
+const ONLY_READS = /^\/(files\/|schedule\/preview(\?|$))/;
+/** What no header can hold, such as curly quotation marks. */
+const UNSENDABLE = /[^\t -\xff]/g;
 
 /** A refusal, from its problem document. */
 export class ApiError extends Error {
-  /** @param {number} status @param {Partial<api.Problem>} problem */
+  /** @param {number} status @param {Problem} problem */
   constructor(status, problem) {
     const fields = (problem.errors ?? []).map(({ path, message }) => `${path} ${message}`);
     // The detail repeats the first field.
     super(fields.join(" · ") || problem.detail || `HTTP ${status}`);
     this.status = status;
+    /** Of what exists in place of the thing that was to be created. */
+    this.id = problem.id;
     this.fields = problem.errors ?? [];
     this.title = problem.title ?? `HTTP ${status}`;
   }
@@ -41,8 +51,10 @@ export class ApiError extends Error {
 
 /** @type {Set<() => void>} ends the wait of each stream that is to connect again */
 const pauses = new Set();
+/** @type {Map<string, ReturnType<typeof write>>} the same write again gets the answer of the one that is under way */
+const underWay = new Map();
 let declined = false;
-/** @typedef {(options: {refused: boolean, signIn?: string}) => Promise<string | null>} KeyPrompt */
+/** @typedef {(options: {refused: boolean, garbled: boolean, signIn?: string}) => Promise<string | null>} KeyPrompt */
 /** @type {KeyPrompt} */
 let promptForKey = () => Promise.resolve(null);
 /** @type {Promise<string | null> | null} */
@@ -81,8 +93,9 @@ export function signOut() {
 
 /** @param {Record<string, string>} [more] */
 function headers(more = {}) {
-  const key = sessionStorage.getItem(KEY);
-  return { ...more, ...(key === null ? {} : { authorization: `Bearer ${key}` }) };
+  // The node then refuses the key, which `fetch` would do as if the node were away.
+  const key = sessionStorage.getItem(KEY)?.replace(UNSENDABLE, "?");
+  return { ...more, ...(key !== undefined && { authorization: `Bearer ${key}` }) };
 }
 
 /**
@@ -97,7 +110,8 @@ async function needKey(response, sentKey) {
   const { signIn: address } = parse(await response.text());
   // The refusal was still on its way when the user gave a key.
   if (signedIn() && sessionStorage.getItem(KEY) !== sentKey) return true;
-  prompted ??= promptForKey({ refused: signedIn(), signIn: address }).finally(() =>
+  const garbled = /[^!-~]|["'`]/.test(sentKey ?? "");
+  prompted ??= promptForKey({ refused: signedIn(), garbled, signIn: address }).finally(() =>
     prompted = null
   );
   const key = await prompted ?? "";
@@ -116,7 +130,7 @@ const REDIRECTED = {
 
 /**
  * @param {string} path
- * @param {RequestInit & {headers: Record<string, string>}} init
+ * @param {Init} init
  */
 async function send(path, init) {
   try {
@@ -132,48 +146,123 @@ async function send(path, init) {
     compareClocks(response.headers.get("date"), { sentMs, receivedMs: Date.now() });
     return response;
   } catch (error) {
-    if (error.name === "AbortError") throw error;
-    throw new ApiError(0, {
-      title: "The node is not responding",
-      detail: "The node can't be reached. It may be restarting.",
-    });
+    return notResponding(error);
   }
 }
 
+const UNREACHABLE = {
+  title: "The node is not responding",
+  detail: "The node can't be reached. It may be restarting.",
+};
+const UNANSWERED = {
+  ...UNREACHABLE,
+  detail:
+    "The node can't be reached, or its answer was lost, so this may have been done. You can try again.",
+};
+
 /**
- * One request; throws {@link ApiError}. `query` members without a value are left out.
+ * @param {Error} error
+ * @returns {never}
+ */
+function notResponding(error) {
+  throw error.name === "AbortError" ? error : new ApiError(0, UNREACHABLE);
+}
+
+/**
+ * One request; throws {@link ApiError}. `query` members without a value are left out. A write has one effect, also if it
+ * is sent again while it is under way, or after its answer was lost.
  * @template {api.Method} Method
  * @template {api.Path<Method>} Path
  * @param {Method} method
  * @param {Path} path
- * @param {{query?: api.Query<Method, Path>, body?: api.Body<Method, Path>, headers?: Record<string, string>,
- *   signal?: AbortSignal}} [options]
+ * @param {{query?: api.Query<Method, Path>, body?: api.Body<Method, Path>, signal?: AbortSignal}} [options]
  * @returns {Promise<api.Answer<Method, Path>>} the answer's JSON
  */
-export async function call(method, path, { query, body, headers, signal } = {}) {
+export async function call(method, path, { query, body, signal } = {}) {
   const given = Object.entries(query ?? {}).filter(([, value]) => value !== "" && value != null)
     .map(([name, value]) => [name, String(value)]);
-  const search = given.length === 0 ? "" : `?${new URLSearchParams(given)}`;
-  /** @type {RequestInit & {headers: Record<string, string>}} */
+  const address = String(path) + (given.length === 0 ? "" : `?${new URLSearchParams(given)}`);
+  /** @type {Init} */
   const init = {
     method,
     signal,
-    headers: body === undefined ? {} : { ...headers, "content-type": "application/json" },
+    headers: body === undefined ? {} : { "content-type": "application/json" },
     ...(body !== undefined && { body: JSON.stringify(body) }),
   };
-  const address = String(path) + search;
+  if (method === "GET" || ONLY_READS.test(address) || Object(body).dryRun) {
+    const { response, json } = await exchange(address, init);
+    if (!response.ok) throw new ApiError(response.status, json);
+    return json;
+  }
+  const name = `${method} ${address} ${init.body}`;
+  const answer = underWay.get(name) ??
+    write(address, init, new Write(method, address, Object(body)))
+      .finally(() => underWay.delete(name));
+  underWay.set(name, answer);
+  return await answer;
+}
+
+/**
+ * @param {string} address
+ * @param {Init} init
+ * @param {Write} attempt
+ */
+async function write(address, init, attempt) {
+  const headers = { ...init.headers, ...attempt.headers };
+  const { response, json } = await exchange(address, { ...init, headers }).catch((error) => {
+    attempt.ended(0);
+    throw error instanceof ApiError ? new ApiError(0, UNANSWERED) : error;
+  });
+  const { status, ok } = response;
+  attempt.ended(status, ok ? {} : json);
+  if (response.headers.has("idempotency-replayed")) {
+    toast("Your earlier try had arrived, so it was not done a second time");
+  }
+  if (ok) return json;
+  throw new ApiError(status, attempt.isRepetition ? afterLostAnswer(status, json) : json);
+}
+
+/**
+ * What the refusal of a repetition means to somebody who has only clicked a button again.
+ * @param {number} status
+ * @param {Problem} problem
+ * @returns {Problem}
+ */
+function afterLostAnswer(status, problem) {
+  /** @param {string} detail */
+  const saying = (detail) => ({ ...problem, errors: [], detail });
+  if (problem.type?.endsWith("key-reused")) {
+    return saying(
+      "Your earlier try had arrived, with the values that it had then. Nothing was done now. " +
+        "To do this as well, send it again.",
+    );
+  }
+  if (problem.repeatable === false) {
+    return saying(
+      "Your earlier try may have taken effect, so nothing was done now. Check that, and if it " +
+        "hasn't, send this again.",
+    );
+  }
+  return status === 404 || status === 409
+    ? saying(`Your earlier try got no answer, but may have taken effect: ${problem.detail}`)
+    : problem;
+}
+
+/**
+ * @param {string} address
+ * @param {Init} init
+ */
+async function exchange(address, init) {
   let sentKey = sessionStorage.getItem(KEY);
   let response = await send(address, init);
   while (response.status === 401 && await needKey(response.clone(), sentKey)) {
     sentKey = sessionStorage.getItem(KEY);
     response = await send(address, init);
   }
-  const text = await response.text();
+  const text = await response.text().catch(notResponding);
   await clickEnded();
-  signal?.throwIfAborted();
-  const json = parse(text, asWritten);
-  if (!response.ok) throw new ApiError(response.status, json);
-  return json;
+  init.signal?.throwIfAborted();
+  return { response, json: parse(text, asWritten) };
 }
 
 /**

@@ -16,11 +16,14 @@ const KEY = {
 
 /**
  * Asks for an API key, or sends the browser to the identity provider, where the node names one; null: neither.
- * @param {{refused: boolean, signIn?: string}} options
+ * @param {{refused: boolean, garbled: boolean, signIn?: string}} options
  * @returns {Promise<string | null>}
  */
-export async function askWho({ refused, signIn }) {
-  const why = refused ? "The API key was not accepted." : "This node requires authentication.";
+export async function askWho({ refused, garbled, signIn }) {
+  const hint = garbled ? " Paste it without quotation marks or spaces." : "";
+  const why = refused
+    ? `The API key was not accepted.${hint}`
+    : "This node requires authentication.";
   const account = signIn === undefined ? null : el(
     "p",
     {},

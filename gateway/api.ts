@@ -25,6 +25,7 @@ import { historyRoute } from "./history/history_route.ts";
 import type { BodyReader } from "./http/body.ts";
 import type { Deadlines } from "./http/deadlines.ts";
 import type { Lifecycle } from "./http/lifecycle.ts";
+import { withRepetitions } from "./http/repetitions.ts";
 import type { Route } from "./http/route.ts";
 import { BATCH_BODIES_MAX, type GatewayLimits, jobBodyBytesMax } from "./limits.ts";
 import { withObservers } from "./observe/observed_routes.ts";
@@ -90,7 +91,7 @@ export function apiRoutes(services: GatewayServices, parts: ApiParts): Route[] {
     ...failureRoutes(alerts.settings, clock),
     ...alertSettingsRoutes(alerts, parts.webhooks),
     ...alertRoutes({ alerts, clock }),
-    ...webhookRoutes({ webhooks, rules: parts.webhooks }),
+    ...webhookRoutes({ webhooks, clock, rules: parts.webhooks }),
     historyRoute(services.history),
     backlogRoute(services.backlogs),
     ...fileRoutes(clock),
@@ -112,7 +113,9 @@ export function apiRoutes(services: GatewayServices, parts: ApiParts): Route[] {
     ...keyRoutes({ keys, clock }),
     ...signInRoutes({ signIn: parts.security?.signIn, audit: parts.audit }),
     graphqlRoute({ clock, unexpected: parts.unexpected, dispatch: parts.dispatch, valueBytesMax }),
-  ].map((route) => withObservers(withRepair(route, services.records)));
+  ].map((route) =>
+    withObservers(withRepair(withRepetitions(route, services.requests), services.records))
+  );
   if (parts.pages === false) return api;
   const routes = [
     ...api,

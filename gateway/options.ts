@@ -20,6 +20,7 @@ import type { BacklogService } from "../services/backlogs/backlog_service.ts";
 import type { HistoryService } from "../services/history/history_service.ts";
 import type { JobService, NodeService } from "../services/jobs/service.ts";
 import type { KeyService } from "../services/keys/key_service.ts";
+import type { RequestService } from "../services/requests/request_receipts.ts";
 import type { RecordService } from "../services/records/record_service.ts";
 import type { TenantService } from "../services/tenants/tenant_service.ts";
 import type { TimedPauses } from "../services/pauses/timed_pauses_driver.ts";
@@ -104,6 +105,7 @@ export interface GatewayServices extends FeatureServices {
   readonly tenants: TenantService;
   readonly replays: ReplayService;
   readonly records: RecordService;
+  readonly requests: RequestService;
   readonly deadlocks: Pick<Deadlocks, "check">;
   readonly replayWarnings: ReplayWarnings["list"];
   /** Absent: the node has no connections to brokers. */

@@ -4,7 +4,7 @@
  * @module
  */
 import { loadConfig } from "../config/load.ts";
-import { keyName } from "../gateway/keys/key_request.ts";
+import { newKeyName } from "../gateway/keys/key_request.ts";
 import { checkClusterName, forgetClusterName } from "./joining/cluster_name.ts";
 import { addKey, forgetKeys } from "./joining/required_keys.ts";
 import { openConfiguredStore } from "./store_retry.ts";
@@ -40,8 +40,8 @@ export async function main(given: readonly string[]): Promise<number> {
   const [opens] = take(FORGET_KEYS, 1);
   const wrong = forgets && (name === "" || name.startsWith("--"))
     ? `${FORGET}: needs the name that the store has now`
-    : adds && (key.startsWith("--") || !keyName.safeParse(key).success)
-    ? `${ADD_KEY}: needs a name of 1 to 100 characters from A-Z a-z 0-9 . _ -`
+    : adds && (key.startsWith("--") || !newKeyName.safeParse(key).success)
+    ? `${ADD_KEY}: needs a name of 1 to 100 characters from A-Z a-z 0-9 . _ -, other than . and ..`
     : adds && opens && `${ADD_KEY}: can't be combined with ${FORGET_KEYS}`;
   if (wrong) {
     complain(wrong);

@@ -17,6 +17,7 @@ import { warnOfHeldSlots } from "../services/jobs/held_slots_driver.ts";
 import { endPausesOfGoneWorkers } from "../services/pauses/gone_workers_driver.ts";
 import { createScheduleService } from "../services/schedules/schedule_service.ts";
 import { withProblems } from "../services/schedules/shown_problems.ts";
+import { RequestReceipts } from "../services/requests/request_receipts.ts";
 import { createRecordService } from "../services/records/record_service.ts";
 import { ReplayService } from "../services/replays/replay_service.ts";
 import { IdRuns } from "../runtime/store/id_runs.ts";
@@ -95,6 +96,7 @@ function basicServices(options: ServicesOptions): NodeServices {
       versions: options.versions,
       isMissing,
     }),
+    requests: new RequestReceipts(system, clock),
     replays: new ReplayService(system, options.submissions.check),
     schedules: options.declarations.schedules(createScheduleService({
       system,

@@ -96,8 +96,9 @@ const tellOnce: RunProgram = ({ json }, world) => {
 
 const COLUMNS = ["NAME", "FROM", "SCOPES", "NAMESPACES", "EXPIRES", "LAST USED"];
 
+/** URLs drop `.` and `..`. */
 function key(name = ""): string {
-  return `/key/${encodeURIComponent(name)}`;
+  return `/key/${encodeURIComponent(name.replace(/^\.\.?$/, "~$&"))}`;
 }
 
 /** The API says what is wrong with names and spans. */

@@ -81,10 +81,11 @@ export const WEBHOOK_COMMANDS: Commands = {
     takes: "ID",
     summary: "replay events from an earlier point, or skip ahead",
     examples: ["webhook replay billing --from 2027-01-01T00:00:00Z"],
-    options: ["from", "timezone", "sequence"],
+    options: ["from", "timezone", "sequence", "dry-run"],
     meanings: {
       from: "start at the first event since: 2h (ago), yesterday, a date or a time",
       timezone: FILTER_MEANINGS.timezone,
+      "dry-run": "only warn of the waiting events that would be skipped",
     },
     request: ([id], values) => {
       const { from, notes } = lenientRange(values);
@@ -93,7 +94,11 @@ export const WEBHOOK_COMMANDS: Commands = {
         path: `${webhook(id)}/replay`,
         show: line,
         notes,
-        ...jsonBody({ from, sequence: values.sequence && Number(values.sequence) }),
+        ...jsonBody({
+          from,
+          sequence: values.sequence && Number(values.sequence),
+          dryRun: values["dry-run"],
+        }),
       };
     },
   },

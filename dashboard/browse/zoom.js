@@ -27,9 +27,15 @@ export class Zoom {
   controls = el(
     "div",
     { class: "row zoom" },
-    button("−", () => this.#zoom(this.#scale / STEP), { "aria-label": "Zoom out" }),
+    button("−", () => this.#zoom(this.#scale / STEP), {
+      "aria-label": "Zoom out",
+      "data-repeats": true,
+    }),
     this.#percent,
-    button("+", () => this.#zoom(this.#scale * STEP), { "aria-label": "Zoom in" }),
+    button("+", () => this.#zoom(this.#scale * STEP), {
+      "aria-label": "Zoom in",
+      "data-repeats": true,
+    }),
     button("Fit", () => this.#zoom(this.#fitting())),
   );
 

@@ -2,20 +2,19 @@
  * FlowEditor: a new flow, drawn while it is typed.
  * @module
  */
-import { call, part } from "../api.js";
+import { part, post } from "../api.js";
 import { durationField, fieldRow, selectField, textField } from "../forms/fields.js";
 import { groupField, repeatedField } from "../forms/groups.js";
 import { jobFields, loadNames } from "../forms/job_fields.js";
 import { card, el, empty, findAll, mustFind, show } from "../parts/dom.js";
 import { graph, legend, WAYS } from "../parts/flow_graph.js";
-import { editorPage, randomKey, section } from "./editor.js";
+import { editorPage, section } from "./editor.js";
 
 /** @import * as api from "../api_types.ts" */
 /** @import { FieldEvent } from "../parts/dom.js" */
 
 /** @param {import("../app.js").Page} page */
 export function newFlowPage(page) {
-  const once = { "idempotency-key": randomKey() };
   const drawing = el("div", { class: "stack" });
   editorPage(page, { title: "New flow", back: ["/flows", "Flows"] }, () => ({
     value: { jobs: [{}] },
@@ -27,8 +26,7 @@ export function newFlowPage(page) {
     confirm: "Start the flow",
     /** @param {api.FlowRequest} body */
     async submit(body) {
-      const headers = body.id === undefined ? once : {};
-      const { id, warnings } = await call("POST", "/flow", { body, headers });
+      const { id, warnings } = await post("/flow", body);
       return { path: `/flows/${part(id)}`, said: "Started", warnings };
     },
   }));

@@ -2,13 +2,13 @@
  * JobEditor: a new job; `?name=` says its handler, `?from=` the job of which it is a copy.
  * @module
  */
-import { call, get, part } from "../api.js";
+import { get, part, post } from "../api.js";
 import { checkField, durationField, fieldRow, momentField, textField } from "../forms/fields.js";
 import { bind, readFields } from "../forms/form.js";
 import { jobFields, loadNames } from "../forms/job_fields.js";
 import { card, el, mustFind, show } from "../parts/dom.js";
 import { hasList } from "../parts/list_payload.js";
-import { editorPage, randomKey, section } from "./editor.js";
+import { editorPage, section } from "./editor.js";
 import { copyOf, losesExpiry } from "./job_copy.js";
 import { code } from "../browse/code.js";
 
@@ -17,8 +17,6 @@ import { code } from "../browse/code.js";
 /** @param {import("../app.js").Page} page */
 export function newJobPage(page) {
   const { from, name, queue } = page.query;
-  // Submitting again after a lost answer makes no second job.
-  const once = { "idempotency-key": randomKey() };
   editorPage(page, { title: "New job", back: ["/jobs", "Jobs"] }, async () => {
     const original = from === undefined ? null : await get(`/job/${part(from)}`);
     return {
@@ -44,13 +42,9 @@ export function newJobPage(page) {
       confirm: "Submit the job",
       /** @param {api.JobRequest} body */
       async submit(body) {
-        const { schedule, id: own, unique, debounce, throttle } = body;
-        const headers = (schedule ?? own ?? unique ?? debounce ?? throttle) === undefined
-          ? once
-          : {};
-        const { id, warnings } = await call("POST", "/job", { body, headers });
+        const { id, warnings } = await post("/job", body);
         return {
-          path: `/${schedule ? "schedules" : "jobs"}/${part(id)}`,
+          path: `/${body.schedule ? "schedules" : "jobs"}/${part(id)}`,
           said: "Submitted",
           warnings,
         };

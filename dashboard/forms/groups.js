@@ -51,7 +51,7 @@ export function repeatedField(path, { noun, kind, fields, next = () => ({}), exp
     number();
     mustFind("input", one).focus();
     changed();
-  });
+  }, { "data-repeats": true });
   return bind(el("div", { class: "repeated" }, items, add), path, {
     read: () => items.children.length === 0 ? undefined : Object.values(readFields(items)),
     write(values = []) {

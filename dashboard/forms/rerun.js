@@ -26,9 +26,9 @@ export const RERUN_CHOICES = /** @type {const} */ ({
  * @param {() => unknown} load
  */
 export async function rerunFrom(id, { kind, name, turn, onlyFailed }, load) {
+  const from = { fromStep: name, fromTurn: turn, onlyFailed };
   // Without an id, the dry run would leave out a job that was rerun before.
-  const from = { fromStep: name, fromTurn: turn, onlyFailed, rerunId: `page ${Date.now()}` };
-  const request = { ids: [id], ...from };
+  const request = { ids: [id], ...from, rerunId: `page ${Date.now()}` };
   const plain = await dryRun(request);
   // It is refused unless the user ticks the box, and the preview shows what happens then.
   const insisting = plain?.flowJobs ? { ...request, resumeFlow: true } : undefined;

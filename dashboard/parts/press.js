@@ -1,6 +1,7 @@
 /**
  * Press: a click is lost if its button is replaced or moved between the press and the release. Pages draw themselves
- * anew when an answer comes, so answers wait for the click.
+ * anew when an answer comes, so answers wait for the click. And a double click on a button is one click, whatever
+ * stands there by the time of the second.
  * @module
  */
 
@@ -37,7 +38,36 @@ function endIn(ms) {
   }, ms);
 }
 
+/** Those that page, zoom or add are meant to be clicked in quick succession. */
+const ONCE = "button.button:not([data-page], [data-repeats])";
+let beganOnButton = false;
+
+/** @param {MouseEvent} event */
+function dropSecondClick(event) {
+  const isOnButton = event.target instanceof Element && event.target.closest(ONCE) !== null;
+  if (event.detail <= 1) beganOnButton = isOnButton;
+  else if (beganOnButton || isOnButton) drop(event);
+}
+
+/**
+ * Enter clicks a button, or submits a form, again and again while it is held down.
+ * @param {KeyboardEvent} event
+ */
+function dropHeldEnter(event) {
+  const { key, repeat, ctrlKey, metaKey, target } = event;
+  const isNewLine = target instanceof HTMLTextAreaElement && !ctrlKey && !metaKey;
+  if (key === "Enter" && repeat && !isNewLine) drop(event);
+}
+
+/** @param {Event} event */
+function drop(event) {
+  event.preventDefault();
+  event.stopImmediatePropagation();
+}
+
 const FIRST = { capture: true };
+addEventListener("click", dropSecondClick, FIRST);
+addEventListener("keydown", dropHeldEnter, FIRST);
 addEventListener("pointerdown", (event) => event.button === 0 && press(event), FIRST);
 addEventListener("keydown", (event) => event.key === " " && press(event), FIRST);
 for (const name of ["pointerup", "pointercancel", "keyup"]) {

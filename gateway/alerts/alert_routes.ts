@@ -93,6 +93,7 @@ function testRoute({ alerts }: AlertDeps): Route {
     summary: "Send a test alert to a channel and wait for the result",
     body: { schema: channelTestSchema },
     responses: { 200: { description: "The delivery result", schema: channelTestResponseSchema } },
+    repetition: "first-answer",
     handle: async ({ body: { channel } }) => {
       const outcome = await alerts.test(channel);
       if (outcome.kind === "tried") return testView(channel, outcome);

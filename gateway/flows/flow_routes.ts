@@ -193,6 +193,10 @@ function retryRoute(): Route {
       "not repeated. It is refused once a compensation has started.",
     params: flowParams,
     responses: DONE,
+    repetition: async ({ params: { id } }, { flows }) => {
+      const record = await flows.get(id);
+      return record === undefined ? missing("flow", id) : flowView(record);
+    },
     handle: async ({ params: { id } }, { flows }) => {
       const outcome = await flows.retry(id);
       return "record" in outcome ? flowView(outcome.record) : unmetProblem(outcome, "flow", id);

@@ -140,6 +140,11 @@ export interface Route extends Declaration {
     request: RouteRequest,
     caller: Caller,
   ) => Exemption | Promise<Exemption>;
+  /**
+   * Present: the route takes an `Idempotency-Key` (repetitions.ts), and answers a repetition so. A first answer is stored,
+   * so it must be small, and have no secret and no value of a job.
+   */
+  readonly repetition?: "first-answer" | Route["handle"];
   /** `caller` brings the services that he may use: what is asked for somebody goes through those. */
   readonly handle: (request: RouteRequest, caller: Caller) => unknown;
 }
@@ -167,6 +172,9 @@ export function route<
       request: RouteRequest<z.output<Params>, z.output<Query>, HeadersRead<Read>, z.output<Body>>,
       caller: Caller,
     ) => Exemption | Promise<Exemption>;
+    readonly repetition?:
+      | "first-answer"
+      | ((request: RouteRequest<z.output<Params>>, caller: Caller) => Promise<Answer<Declared>>);
     readonly handle: (
       request: RouteRequest<z.output<Params>, z.output<Query>, HeadersRead<Read>, z.output<Body>>,
       caller: Caller,

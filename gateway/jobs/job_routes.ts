@@ -14,7 +14,8 @@ import type { CommandOutcome, RetryOptions } from "../../services/jobs/requests.
 import { Problem } from "../http/problem.ts";
 import { missing, unmetProblem } from "../http/refusals.ts";
 import { JsonText, Reply } from "../http/reply.ts";
-import { type Route, route } from "../http/route.ts";
+import { type Route, route, type RouteRequest } from "../http/route.ts";
+import type { Caller } from "../auth/access_requirements.ts";
 import { jobBodyBytesMax, LIST_BYTES_MAX, LOG_LINES_MAX } from "../limits.ts";
 import { logResponseSchema, purgedResponseSchema, stepsResponseSchema } from "./job_responses.ts";
 import { jobResponseSchema } from "./job_view.ts";
@@ -83,11 +84,15 @@ function getRoute(clock: Clock): Route {
     remoteControl: ({ params: { id } }, caller) => eventLogExemption(id, caller),
     params: jobParams,
     responses: { 200: { description: "The job", schema: jobResponseSchema } },
-    handle: async ({ params: { id } }, { jobs }) => {
-      const record = await jobs.get(id);
-      return record === undefined ? missing("job", id) : jobJson(record, clock.wallMs());
-    },
+    handle: currentJob(clock),
   });
+}
+
+function currentJob(clock: Clock) {
+  return async ({ params: { id } }: RouteRequest<{ id: string }>, { jobs }: Caller) => {
+    const record = await jobs.get(id);
+    return record === undefined ? missing("job", id) : jobJson(record, clock.wallMs());
+  };
 }
 
 function cancelRoute(clock: Clock): Route {
@@ -160,6 +165,7 @@ function retryRoute(clock: Clock, valueBytesMax: number): Route {
       hasPayload: true,
     },
     responses: DONE,
+    repetition: currentJob(clock),
     handle: async ({ params: { id }, body, raw }, { jobs }) => {
       const edit = retryOptions(body, valueBytesMax);
       if (edit instanceof Problem) return edit;
@@ -195,6 +201,7 @@ function runRoute(clock: Clock): Route {
     summary: "Run a scheduled or retrying job now",
     params: jobParams,
     responses: DONE,
+    repetition: currentJob(clock),
     handle: async ({ params: { id } }, { jobs }) => {
       const outcome = await jobs.command(id, "run-now", {});
       return commandResult(outcome, { id, nowMs: clock.wallMs() });

@@ -108,7 +108,9 @@ function signalRoute(bodies: BodyReader, clock: Clock): Route {
           .filter((text) => text !== undefined);
         return new Reply(202, { ...receipt, ...(warnings.length > 0 && { warnings }) });
       }
-      if (outcome.kind === "repeated") return receipt;
+      if (outcome.kind === "repeated") {
+        return new Reply(200, receipt, { "idempotency-replayed": "true" });
+      }
       if (outcome.kind !== "refused" || outcome.reason === undefined) {
         return unmetProblem(outcome, "job", id);
       }

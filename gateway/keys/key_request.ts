@@ -13,8 +13,19 @@ import type { KeyGrant, KeyRecord } from "../../services/keys/key_service.ts";
 
 const NAME_RULE = "must be 1 to 100 of A-Z a-z 0-9 . _ -";
 /** A key's name. */
-export const keyName = z.string().regex(/^[A-Za-z0-9._-]{1,100}$/, NAME_RULE)
+const keyName = z.string().regex(/^[A-Za-z0-9._-]{1,100}$/, NAME_RULE)
   .meta({ id: "KeyName" });
+
+/** URLs drop `.` and `..`. */
+export const newKeyName = keyName.refine(
+  (name) => !/^\.\.?$/.test(name),
+  'must not be "." or ".."',
+);
+
+/** Versions up to 0.10.0 stored keys with those names, which a path names with a `~` before them. */
+export const keyNameInPath = z.string().regex(/^([A-Za-z0-9._-]{1,100}|~\.\.?)$/, NAME_RULE)
+  .transform((name) => name.replace("~", ""))
+  .meta({ description: "The key's name. Write `~.` for `.`, and `~..` for `..`." });
 
 const DAY_MS = 86_400_000;
 const END_RULE = 'must be a duration like "90d", or a time like 2027-01-01T00:00:00Z';
@@ -57,7 +68,7 @@ export const keyChangeSchema = z.strictObject(shape).partial().meta({ id: "KeyCh
 
 /** The body of `POST /key`. */
 export const keyRequestSchema = keyChangeSchema
-  .extend({ name: keyName, scopes: shape.scopes }).meta({ id: "KeyRequest" });
+  .extend({ name: newKeyName, scopes: shape.scopes }).meta({ id: "KeyRequest" });
 
 type Change = z.output<typeof keyChangeSchema>;
 

@@ -7,9 +7,14 @@
  */
 import { z } from "../../deps.ts";
 import type { Clock } from "../../runtime/clock.ts";
-import { excessiveGrantReason, grantedBy } from "../../services/keys/grants.ts";
+import {
+  canCreateKeys,
+  endsKeyCreation,
+  excessiveGrantReason,
+  grantedBy,
+} from "../../services/keys/grants.ts";
 import { forbidden } from "../auth/access_requirements.ts";
-import { Problem } from "../http/problem.ts";
+import { invalid, Problem } from "../http/problem.ts";
 import { unmetProblem } from "../http/refusals.ts";
 import { Reply } from "../http/reply.ts";
 import { type Route, route } from "../http/route.ts";
@@ -18,7 +23,7 @@ import {
   keyChangeSchema,
   keyChangesOf,
   keyCreatedResponseSchema,
-  keyName,
+  keyNameInPath,
   keyRequestSchema,
   keyResponseSchema,
   keysResponseSchema,
@@ -33,13 +38,20 @@ export interface KeyDeps {
   readonly clock: Pick<Clock, "wallMs">;
 }
 
-const params = z.strictObject({ name: keyName });
+const params = z.strictObject({ name: keyNameInPath });
 const access = { scope: "admin", over: "cluster" } as const;
 const tag = "operations" as const;
 const IN_A_FILE = { 409: { description: "The key is defined in the configuration file" } };
 const FIRST_KEY =
   "the first key must be able to create other keys, and can only grant scopes that it has: " +
-  `give it ${FULL_SCOPES.join(", ")}, and no namespaces`;
+  `give it ${FULL_SCOPES.join(", ")}, and no namespaces, handlers, queue or waitingMax`;
+const LAST_KEY =
+  "no other valid key can create keys, so this change could never be undone: first " +
+  "create another key with the scope admin, and without namespaces, handlers, queue or waitingMax";
+const EXPIRED = invalid([{
+  path: "expires",
+  message: "is in the past: choose a later time, or revoke the key to end it now",
+}]);
 /** What a key may do where its request does not say. */
 const DEFAULT: KeyGrant = { scopes: [], namespaces: null, expiresMs: null, rate: null };
 
@@ -82,11 +94,12 @@ function createRoute({ keys, clock }: KeyDeps): Route {
       409: { description: "A key with this name exists, or there are too many keys" },
     },
     handle: async ({ body }, { principal }) => {
-      const grant = { ...DEFAULT, ...keyChangesOf(body, clock.wallMs()) };
+      const nowMs = clock.wallMs();
+      const grant = { ...DEFAULT, ...keyChangesOf(body, nowMs) };
+      if ((grant.expiresMs ?? Infinity) <= nowMs) return EXPIRED;
       const why = excessiveGrantReason(principal, grant);
       if (why !== null) return forbidden(why);
-      const isAdmin = grant.scopes.includes("admin") && grant.namespaces === null;
-      if (principal === ANONYMOUS_FULL_ACCESS && !isAdmin) {
+      if (principal === ANONYMOUS_FULL_ACCESS && !canCreateKeys(grant, nowMs)) {
         return new Problem("conflict", FIRST_KEY);
       }
       const outcome = await keys.create(body.name, grant, principal.name);
@@ -112,11 +125,25 @@ function changeRoute({ keys, clock }: KeyDeps): Route {
       "Omitted fields stay unchanged. The key's event streams are closed, and clients can " +
       "reconnect.",
     body: { schema: keyChangeSchema },
-    responses: { 200: { description: "The updated key", schema: keyResponseSchema }, ...IN_A_FILE },
+    responses: {
+      200: { description: "The updated key", schema: keyResponseSchema },
+      409: {
+        description: "The key is defined in the configuration file, or it is the caller's own, " +
+          "and no key could create keys afterwards",
+      },
+    },
     handle: async ({ params: { name }, body }, { principal }) => {
-      const changes = keyChangesOf(body, clock.wallMs());
+      const nowMs = clock.wallMs();
+      const changes = keyChangesOf(body, nowMs);
+      if ((changes.expiresMs ?? Infinity) <= nowMs) return EXPIRED;
       const why = excessiveGrantReason(principal, await grantedBy(keys, name, changes));
-      return why === null ? result(await keys.change(name, changes), name) : forbidden(why);
+      if (why !== null) return forbidden(why);
+      // Anybody else who may change the key can also change it back.
+      const isOwn = principal.name === name && principal.person === undefined;
+      if (isOwn && await endsKeyCreation(keys, name, { changes, nowMs })) {
+        return new Problem("conflict", LAST_KEY);
+      }
+      return result(await keys.change(name, changes), name);
     },
   });
 }

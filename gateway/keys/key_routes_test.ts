@@ -143,3 +143,43 @@ Deno.test("a node that asks nobody asks from the first key on, which must be abl
   assert.equal((await first({ scopes: ["admin", "read"] })).status, 201);
   assert.equal((await ask("GET /jobs")).status, 401);
 });
+
+Deno.test("a first key that could create no others, and an expiry in the past, are refused", async () => {
+  const { ask, as } = guarded();
+  const root = { name: "root", scopes: ["admin", "read"] };
+  const past = { expires: "2025-12-31T00:00:00Z" };
+  for (const [more, status] of [[{ handlers: ["mail"] }, 409], [past, 400]] as const) {
+    assert.equal((await ask("POST /key", { body: { ...root, ...more } })).status, status);
+  }
+  const key = String((await ask("POST /key", { body: root })).json.key);
+  await as(key, "POST /key", { body: { name: "ci", scopes: ["read"] } });
+  assert.match((await as(key, "PUT /key/ci", { body: past })).text, /in the past.*revoke/);
+});
+
+Deno.test("the only valid key that can create keys can't give that up", async () => {
+  const { ask, as, clock } = guarded();
+  const made = await ask("POST /key", { body: { name: "root", scopes: ["admin", "read"] } });
+  const root = (request: string, body: object) => as(String(made.json.key), request, { body });
+  await root("POST /key", { name: "expired", scopes: ["admin"], expires: "1h" });
+  await root("POST /key", { name: "limited", scopes: ["admin"], waitingMax: 5 });
+  clock.advance(7_200_000);
+  for (const loss of [{ scopes: ["read"] }, { namespaces: ["a"] }, { handlers: ["mail"] }]) {
+    const { status, json } = await root("PUT /key/root", loss);
+    assert.deepEqual([status, /no other valid key/.test(String(json.detail))], [409, true]);
+  }
+  assert.equal((await root("PUT /key/root", { auditReads: true })).status, 200);
+  await root("POST /key", { name: "heir", scopes: ["admin"] });
+  assert.equal((await root("PUT /key/root", { scopes: ["read"] })).status, 200);
+});
+
+Deno.test("no key gets a name that URLs drop, and one that has such a name can be revoked", async () => {
+  const { as, keys } = guarded(entry("root"));
+  const grant = { scopes: ["read"], namespaces: null, expiresMs: null, rate: null } as const;
+  for (const name of [".", ".."]) {
+    assert.equal((await as("root", "POST /key", { body: { name, scopes: ["read"] } })).status, 400);
+    await keys.create(name, grant, "root");
+    assert.equal((await as("root", `PUT /key/~${name}`, { body: { expires: "1h" } })).status, 200);
+    const revoked = await as("root", `DELETE /key/~${name}`);
+    assert.equal(keyResponseSchema.parse(revoked.json).name, name);
+  }
+});

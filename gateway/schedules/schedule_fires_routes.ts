@@ -201,6 +201,7 @@ function triggerRoute(): Route {
           "An earlier run is unfinished and `overlap` allows no second one, or it has had a run since `unlessRunSince`",
       },
     },
+    repetition: "first-answer",
     handle: async ({ params: { id }, query }, { schedules }) => {
       const outcome = await schedules.trigger(id, query.unlessRunSince);
       if (outcome.kind !== "fired") return unmetProblem(outcome, "schedule", id);

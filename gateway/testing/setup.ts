@@ -30,6 +30,7 @@ import { FakeNode } from "./fake_node.ts";
 import { FakeScheduleService } from "./fake_schedules.ts";
 import { FakeSystem } from "./fake_system.ts";
 import { FakeJobService } from "./fake_jobs.ts";
+import type { KeyService } from "../../services/keys/key_service.ts";
 import { keyServiceFor } from "./keys.ts";
 import { webhookServiceOn } from "./webhooks.ts";
 import { VirtualClock } from "../../runtime/testing/virtual_clock.ts";
@@ -37,6 +38,7 @@ import { NO_SEALING, PLAIN_FLOWS, plainQueueCache } from "../../services/testing
 import { idleWorkers } from "../../dispatch/testing/wiring.ts";
 import { MemoryBudget } from "../../runtime/memory/budget.ts";
 import { createRecordService } from "../../services/records/record_service.ts";
+import { RequestReceipts } from "../../services/requests/request_receipts.ts";
 import { ReplayService } from "../../services/replays/replay_service.ts";
 import { WorkerService } from "../../services/workers/worker_service.ts";
 import { RETENTION_DEFAULT } from "../../actors/job/spec.ts";
@@ -63,6 +65,7 @@ export interface GatewayUnderTest {
   readonly node: FakeNode;
   readonly schedules: FakeScheduleService;
   readonly calendars: FakeCalendarService;
+  readonly keys: KeyService;
   /** Where flows live: the real service over an actor system without a store. */
   readonly flowSystem: FakeSystem;
   /** Where incidents live, likewise. */
@@ -144,6 +147,7 @@ export function fakeServices(
       throw new Error("this gateway reads no submissions of handlers");
     }),
     records: createRecordService(flowSystem, () => Promise.resolve()),
+    requests: new RequestReceipts(new FakeSystem(clock.wallMs()), clock),
     deadlocks: { check: () => Promise.resolve(undefined) },
     replayWarnings: () => Promise.resolve([]),
     jobs,

@@ -84,10 +84,16 @@ export const webhookPutSchema = z.strictObject(settings)
 export const webhookPostSchema = z.strictObject({ id: webhookName, ...settings })
   .refine(oneSecret.test, oneSecret.rule).meta({ id: "WebhookRequest" });
 
+const dryRun = z.boolean().optional()
+  .meta({ description: "Changes nothing, but returns the warning about skipped events." });
+
 /** The body of `POST /webhook/{id}/replay`. */
 export const replaySchema = z.union([
-  z.strictObject({ from: instant }).transform(({ from }) => ({ atMs: from })),
-  z.strictObject({ sequence: whole(1, SEQUENCE_MAX) }),
+  z.strictObject({ from: instant, dryRun }).transform(({ from, ...rest }) => ({
+    atMs: from,
+    ...rest,
+  })),
+  z.strictObject({ sequence: whole(1, SEQUENCE_MAX), dryRun }),
 ], "set exactly one of from (a time) and sequence (an event number)").meta({ id: "WebhookReplay" });
 
 /** What this node does not let webhooks do. */

@@ -5,6 +5,7 @@
  * @module
  */
 import { z } from "../../deps.ts";
+import type { Clock } from "../../runtime/clock.ts";
 import { invalid, Problem } from "../http/problem.ts";
 import { missing, unmetProblem } from "../http/refusals.ts";
 import { Reply } from "../http/reply.ts";
@@ -36,12 +37,17 @@ import {
 export interface WebhookDeps {
   readonly webhooks: WebhookService;
   readonly rules: WebhookRules;
+  readonly clock: Pick<Clock, "wallMs">;
 }
 
 const params = z.strictObject({ id: webhookName });
 const access = { scope: "admin", over: "cluster" } as const;
 const tag = "webhooks" as const;
 const AS_NOW = { 200: { description: "The updated webhook", schema: webhookResponseSchema } };
+/** A sender's "now" may be so far ahead, ms. */
+const CLOCKS_DIFFER_MS = 60_000;
+const IN_THE_FUTURE =
+  "is in the future, so the replay would skip every event that waits: choose an earlier time";
 
 /** The routes. */
 export function webhookRoutes(deps: WebhookDeps): Route[] {
@@ -110,11 +116,13 @@ function getRoute({ webhooks }: WebhookDeps): Route {
     summary: "Get a webhook and its delivery status",
     params,
     responses: AS_NOW,
-    handle: async ({ params: { id } }) => {
-      const webhook = await webhooks.get(id);
-      return webhook === undefined ? missing("webhook", id) : webhookView(webhook);
-    },
+    handle: ({ params: { id } }) => current(webhooks, id),
   });
+}
+
+async function current(webhooks: WebhookService, id: string) {
+  const webhook = await webhooks.get(id);
+  return webhook === undefined ? missing("webhook", id) : webhookView(webhook);
 }
 
 function putRoute({ webhooks, rules }: WebhookDeps): Route {
@@ -171,7 +179,7 @@ function stopRoute({ webhooks }: WebhookDeps, verb: "pause" | "resume"): Route {
   });
 }
 
-function replayRoute({ webhooks }: WebhookDeps): Route {
+function replayRoute({ webhooks, clock }: WebhookDeps): Route {
   return route({
     method: "POST",
     path: "/webhook/{id}/replay",
@@ -181,11 +189,21 @@ function replayRoute({ webhooks }: WebhookDeps): Route {
     summary: "Replay events from an earlier point, or skip ahead",
     description:
       "`from` starts at the first retained event since that time; `sequence` starts at that " +
-      "event number.",
+      "event number. Earlier events that still wait are skipped, and a warning says how many.",
     params,
     body: { schema: replaySchema },
     responses: AS_NOW,
-    handle: async ({ params: { id }, body }) => result(await webhooks.replay(id, body), id),
+    repetition: ({ params: { id } }) => current(webhooks, id),
+    handle: async ({ params: { id }, body }) => {
+      if ("atMs" in body && body.atMs > clock.wallMs() + CLOCKS_DIFFER_MS) {
+        return invalid([{ path: "from", message: IN_THE_FUTURE }]);
+      }
+      const outcome = await webhooks.replay(id, body);
+      const { skipped } = outcome;
+      const events = skipped === 1 ? "1 event that was" : `${skipped} events that were`;
+      const warnings = [`this replay skips ${events} never delivered`];
+      return result(outcome, id, skipped ? { warnings } : {});
+    },
   });
 }
 
@@ -199,6 +217,7 @@ function testRoute({ webhooks }: WebhookDeps): Route {
     summary: "Send a test event and return the result",
     params,
     responses: { 200: { description: "The delivery result", schema: webhookTestResponseSchema } },
+    repetition: "first-answer",
     handle: async ({ params: { id } }) => {
       const tried = await webhooks.test(id);
       if (tried.kind === "missing") return missing("webhook", id);

@@ -145,3 +145,52 @@ Deno.test("the book knows what is stored, takes no older news, and forgets what 
   await cache.stored.load(system);
   assert.deepEqual(cache.list(), []);
 });
+
+/** A webhook for which three events wait, one a second, from ten seconds ago. */
+async function withWaitingEvents() {
+  const test = setup();
+  const { ask, webhookSystem: system, clock } = test;
+  await ask("POST /webhook", { body: BODY });
+  const webhook = system.ref<WebhookMessage, unknown>("webhook", webhookActorId("in"));
+  for (let at = 0; at < 3; at++) {
+    system.nowMs = clock.wallMs() - 10_000 + at * 1_000;
+    await webhook.ask({ kind: "news", events: [webhookEventSample(`job-${at}`)] });
+  }
+  return { ...test, waiting: async () => (await ask("GET /webhook/in")).json.waiting };
+}
+
+Deno.test("a replay from the future is refused, and one that skips events says so, also in a dry run", async () => {
+  const { ask, clock, waiting } = await withWaitingEvents();
+  const replay = (inMs: number, more = {}) =>
+    ask("POST /webhook/in/replay", {
+      body: { from: new Date(clock.wallMs() + inMs).toISOString(), ...more },
+    });
+  const future = await replay(3_600_000);
+  assert.deepEqual([future.status, await waiting()], [400, 3]);
+  assert.match(future.text, /in the future/);
+  assert.equal((await replay(-20_000, { dryRun: true })).json.warnings, undefined);
+  assert.match((await replay(-8_500, { dryRun: true })).text, /skips 2 events/);
+  assert.equal(await waiting(), 3);
+  assert.match((await replay(-8_500)).text, /skips 2 events/);
+  assert.equal(await waiting(), 1);
+});
+
+Deno.test("a replay that is repeated with its Idempotency-Key isn't done again", async () => {
+  const { ask, waiting } = await withWaitingEvents();
+  const replay = { body: { sequence: 1 }, headers: { "idempotency-key": "a" } };
+  await ask("POST /webhook/in/replay", replay);
+  await ask("POST /webhook/in/replay", { body: { sequence: 4 } });
+  const { status, json } = await ask("POST /webhook/in/replay", replay);
+  assert.deepEqual([status, json.waiting, await waiting()], [200, 0, 0]);
+});
+
+Deno.test("a repetition is not done if the first outcome is unknown, but if nothing was changed", async () => {
+  const { ask, webhookSystem, waiting } = await withWaitingEvents();
+  const replay = (key: string) =>
+    ask("POST /webhook/in/replay", { body: { sequence: 4 }, headers: { "idempotency-key": key } });
+  webhookSystem.nextAskOutcomes.push("deadline", "busy");
+  assert.deepEqual([(await replay("a")).status, (await replay("b")).status], [504, 503]);
+  const { status, json } = await replay("a");
+  assert.deepEqual([status, json.repeatable, await waiting()], [504, false, 3]);
+  assert.deepEqual([(await replay("b")).status, await waiting()], [200, 0]);
+});

@@ -7,13 +7,14 @@ import { RECEIPT_KIND } from "../../actors/job/collect/receipts_driver.ts";
 import { TOMBSTONE_TALLY } from "../../actors/job/tombstone.ts";
 import { type Findings, mebibytes, note } from "../../runtime/finding.ts";
 import type { Store } from "../../runtime/store/port.ts";
+import { REQUEST_TALLY } from "../../services/requests/request_receipts.ts";
 
 /** Fewer take less than a MiB. */
 const WORTH_TELLING_MIN = 2_500;
 
 export async function* checkReceipts(store: Pick<Store, "tallies">): Findings {
   const tallies = [...await store.tallies(RECEIPT_KIND)].filter(([tally]) =>
-    tally !== TOMBSTONE_TALLY
+    tally !== TOMBSTONE_TALLY && tally !== REQUEST_TALLY
   ).sort(([, one], [, other]) => other - one);
   const count = tallies.reduce((sum, [, count]) => sum + count, 0);
   if (count < WORTH_TELLING_MIN) return;

@@ -26,6 +26,25 @@ export function excessiveGrantReason(
     : null;
 }
 
+/** Tells whether a key with this grant can create keys at `nowMs`. */
+export function canCreateKeys(grant: KeyGrant, nowMs: number): boolean {
+  const { scopes, namespaces, expiresMs, handlers, queue, waitingMax } = grant;
+  const isLimited = (namespaces ?? handlers ?? queue ?? waitingMax ?? null) !== null;
+  return scopes.includes("admin") && !isLimited && (expiresMs ?? Infinity) > nowMs;
+}
+
+/** Tells whether `changes` take that from the key `name`, and no other key can. */
+export async function endsKeyCreation(
+  keys: KeyService,
+  name: string,
+  { changes, nowMs }: { readonly changes: Partial<KeyGrant>; readonly nowMs: number },
+): Promise<boolean> {
+  const able = (await keys.list()).keys.filter(({ entry }) => canCreateKeys(entry, nowMs));
+  const [only] = able;
+  return able.length === 1 && only?.entry.name === name && only.source === "api" &&
+    !canCreateKeys({ ...only.entry, ...changes }, nowMs);
+}
+
 /** What `changes` give the key: where it comes to more queues, its scopes too. */
 export async function grantedBy(
   keys: KeyService,

@@ -118,11 +118,17 @@ export class Webhooks {
     return this.#ask(name, { kind: "resume" });
   }
 
-  async replay(name: string, from: ReplayFrom): Promise<WebhookOutcome> {
+  /** `skipped`: how many waiting events it passes over. */
+  async replay(
+    name: string,
+    from: ReplayFrom & { readonly dryRun?: boolean | undefined },
+  ): Promise<WebhookOutcome & { readonly skipped?: number }> {
     const webhook = await this.get(name);
     if (webhook === undefined) return { kind: "missing" };
     const sequence = "sequence" in from ? from.sequence : await this.#firstFrom(webhook, from.atMs);
-    return await this.#ask(name, { kind: "seek", sequence });
+    const skipped = waitingBefore(webhook, sequence);
+    if (from.dryRun) return { kind: "done", webhook, skipped };
+    return { ...await this.#ask(name, { kind: "seek", sequence }), skipped };
   }
 
   async remove(name: string): Promise<WebhookOutcome> {
@@ -192,4 +198,10 @@ export class Webhooks {
       };
     }
   }
+}
+
+function waitingBefore({ cursor, next, ahead, aside }: WebhookState, sequence: number): number {
+  const before = (sequences: readonly number[]) => sequences.filter((one) => one < sequence).length;
+  return Math.max(0, Math.min(sequence, next) - cursor) - before(ahead) +
+    before(sequencesOf(aside));
 }

@@ -1353,7 +1353,7 @@ export interface paths {
         readonly put?: never;
         /**
          * Replay events from an earlier point, or skip ahead
-         * @description `from` starts at the first retained event since that time; `sequence` starts at that event number.
+         * @description `from` starts at the first retained event since that time; `sequence` starts at that event number. Earlier events that still wait are skipped, and a warning says how many.
          */
         readonly post: operations["replayWebhook"];
         readonly delete?: never;
@@ -4988,8 +4988,12 @@ export interface components {
         };
         readonly WebhookReplay: {
             readonly from: components["schemas"]["Instant"];
+            /** @description Changes nothing, but returns the warning about skipped events. */
+            readonly dryRun?: boolean;
         } | {
             readonly sequence: number;
+            /** @description Changes nothing, but returns the warning about skipped events. */
+            readonly dryRun?: boolean;
         };
         readonly WebhookTest: {
             readonly delivered: boolean;
@@ -7376,7 +7380,10 @@ export interface operations {
     readonly retryJob: {
         readonly parameters: {
             readonly query?: never;
-            readonly header?: never;
+            readonly header?: {
+                /** @description 1 to 255 visible characters; for a day, a repetition with this key isn't done again */
+                readonly "Idempotency-Key"?: string;
+            };
             readonly path: {
                 readonly id: components["schemas"]["JobId"];
             };
@@ -7406,6 +7413,15 @@ export interface operations {
                     readonly "application/problem+json": components["schemas"]["Problem"];
                 };
             };
+            /** @description The Idempotency-Key was used with another request */
+            readonly 422: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
             /** @description Refused */
             readonly default: {
                 headers: {
@@ -7420,7 +7436,10 @@ export interface operations {
     readonly runJob: {
         readonly parameters: {
             readonly query?: never;
-            readonly header?: never;
+            readonly header?: {
+                /** @description 1 to 255 visible characters; for a day, a repetition with this key isn't done again */
+                readonly "Idempotency-Key"?: string;
+            };
             readonly path: {
                 readonly id: components["schemas"]["JobId"];
             };
@@ -7439,6 +7458,15 @@ export interface operations {
             };
             /** @description Not allowed in the job's current state */
             readonly 409: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The Idempotency-Key was used with another request */
+            readonly 422: {
                 headers: {
                     readonly [name: string]: unknown;
                 };
@@ -8628,7 +8656,10 @@ export interface operations {
             readonly query?: {
                 readonly unlessRunSince?: components["schemas"]["Instant"];
             };
-            readonly header?: never;
+            readonly header?: {
+                /** @description 1 to 255 visible characters; for a day, a repetition with this key isn't done again */
+                readonly "Idempotency-Key"?: string;
+            };
             readonly path: {
                 readonly id: components["schemas"]["ScheduleId"];
             };
@@ -8647,6 +8678,15 @@ export interface operations {
             };
             /** @description An earlier run is unfinished and `overlap` allows no second one, or it has had a run since `unlessRunSince` */
             readonly 409: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The Idempotency-Key was used with another request */
+            readonly 422: {
                 headers: {
                     readonly [name: string]: unknown;
                 };
@@ -9127,7 +9167,10 @@ export interface operations {
     readonly retryFlow: {
         readonly parameters: {
             readonly query?: never;
-            readonly header?: never;
+            readonly header?: {
+                /** @description 1 to 255 visible characters; for a day, a repetition with this key isn't done again */
+                readonly "Idempotency-Key"?: string;
+            };
             readonly path: {
                 readonly id: components["schemas"]["FlowId"];
             };
@@ -9146,6 +9189,15 @@ export interface operations {
             };
             /** @description Not allowed in the flow's current state */
             readonly 409: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The Idempotency-Key was used with another request */
+            readonly 422: {
                 headers: {
                     readonly [name: string]: unknown;
                 };
@@ -9569,7 +9621,10 @@ export interface operations {
     readonly testAlert: {
         readonly parameters: {
             readonly query?: never;
-            readonly header?: never;
+            readonly header?: {
+                /** @description 1 to 255 visible characters; for a day, a repetition with this key isn't done again */
+                readonly "Idempotency-Key"?: string;
+            };
             readonly path?: never;
             readonly cookie?: never;
         };
@@ -9586,6 +9641,15 @@ export interface operations {
                 };
                 content: {
                     readonly "application/json": components["schemas"]["AlertTestAnswer"];
+                };
+            };
+            /** @description The Idempotency-Key was used with another request */
+            readonly 422: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
                 };
             };
             /** @description Refused */
@@ -9940,7 +10004,10 @@ export interface operations {
     readonly replayWebhook: {
         readonly parameters: {
             readonly query?: never;
-            readonly header?: never;
+            readonly header?: {
+                /** @description 1 to 255 visible characters; for a day, a repetition with this key isn't done again */
+                readonly "Idempotency-Key"?: string;
+            };
             readonly path: {
                 readonly id: components["schemas"]["WebhookName"];
             };
@@ -9961,6 +10028,15 @@ export interface operations {
                     readonly "application/json": components["schemas"]["Webhook"];
                 };
             };
+            /** @description The Idempotency-Key was used with another request */
+            readonly 422: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
             /** @description Refused */
             readonly default: {
                 headers: {
@@ -9975,7 +10051,10 @@ export interface operations {
     readonly testWebhook: {
         readonly parameters: {
             readonly query?: never;
-            readonly header?: never;
+            readonly header?: {
+                /** @description 1 to 255 visible characters; for a day, a repetition with this key isn't done again */
+                readonly "Idempotency-Key"?: string;
+            };
             readonly path: {
                 readonly id: components["schemas"]["WebhookName"];
             };
@@ -9990,6 +10069,15 @@ export interface operations {
                 };
                 content: {
                     readonly "application/json": components["schemas"]["WebhookTest"];
+                };
+            };
+            /** @description The Idempotency-Key was used with another request */
+            readonly 422: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
                 };
             };
             /** @description Refused */
@@ -11311,7 +11399,7 @@ export interface operations {
             readonly query?: never;
             readonly header?: never;
             readonly path: {
-                readonly name: components["schemas"]["KeyName"];
+                readonly name: string;
             };
             readonly cookie?: never;
         };
@@ -11330,7 +11418,7 @@ export interface operations {
                     readonly "application/json": components["schemas"]["Key"];
                 };
             };
-            /** @description The key is defined in the configuration file */
+            /** @description The key is defined in the configuration file, or it is the caller's own, and no key could create keys afterwards */
             readonly 409: {
                 headers: {
                     readonly [name: string]: unknown;
@@ -11355,7 +11443,7 @@ export interface operations {
             readonly query?: never;
             readonly header?: never;
             readonly path: {
-                readonly name: components["schemas"]["KeyName"];
+                readonly name: string;
             };
             readonly cookie?: never;
         };
