@@ -182,6 +182,7 @@ export const OPTIONS = {
     "only events of an .ics file with this summary, category, location or description",
   ),
   "exclude-calendar": list("NAME", "calendar of dates on which the schedule does not run"),
+  "calendar": text("NAME", "filter by a calendar that the schedule excludes"),
   "note": text("WHY", "free-text description"),
   "pause": flag("stop starting jobs from this queue"),
   "resume": flag("resume starting jobs from this queue"),

@@ -47,18 +47,19 @@ export const SCHEDULE_COMMANDS: Commands = {
   "schedules": {
     summary: "list recurring schedules",
     examples: ["schedules --state active", "schedules --problems"],
-    options: ["state", "name", "queue", "problems", "search", "limit", "cursor"],
+    options: ["state", "name", "queue", "calendar", "problems", "search", "limit", "cursor"],
     meanings: {
       state: "filter by state: active, paused or ended",
       queue: "filter by the queue of the schedule's job",
       search: "text in the schedule's id or job name",
     },
-    request: (_, { state, name, queue, problems, search, limit, cursor }) => ({
+    request: (_, { state, name, queue, calendar, problems, search, limit, cursor }) => ({
       path: `/schedules${
         queryText({
           state,
           name,
           queue,
+          calendar,
           problems: problems ? "true" : undefined,
           search,
           limit,
@@ -152,16 +153,23 @@ export const SCHEDULE_COMMANDS: Commands = {
       "schedule backfill nightly 2027-01-01T00:00:00Z 2027-01-08T00:00:00Z",
       "schedule backfill nightly monday now",
     ],
-    options: ["timezone"],
-    meanings: { timezone: FILTER_MEANINGS.timezone },
-    request: ([id, from, to], { timezone }) => {
+    options: ["timezone", "dry-run"],
+    meanings: {
+      timezone: FILTER_MEANINGS.timezone,
+      "dry-run": "list the jobs without creating them",
+    },
+    request: ([id, from, to], { timezone, "dry-run": dryRun }) => {
       const { notes, ...range } = lenientRange({ from, to, timezone });
       const request = post(`${schedule(id)}/backfill`, ({ jobIds, next }) => {
         const more = next === null ? [] : [`backfill is incomplete: continue from ${next}`];
         return [...jobIds as string[], ...more].join("\n");
-      }, range);
+      }, { ...range, ...(dryRun && { dryRun }) });
       const remarks = ({ jobIds, next }: Answer) =>
-        (jobIds as string[]).length === 0 && next === null ? [NOTHING_BACKFILLED] : [];
+        (jobIds as string[]).length === 0 && next === null
+          ? [NOTHING_BACKFILLED]
+          : dryRun
+          ? ["dry run: these jobs were not created"]
+          : [];
       return { ...request, notes, remarks };
     },
   },

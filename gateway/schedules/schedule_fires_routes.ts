@@ -227,13 +227,18 @@ function backfillRoute(): Route {
       "skipped, so the call is safe to retry.",
     params: scheduleParams,
     body: { schema: backfillSchema },
-    responses: { 202: { description: "The jobs are durable", schema: backfillResponseSchema } },
-    handle: async ({ params: { id }, body: { from, to }, raw }, { schedules }) => {
-      noteForAudit(raw, { filter: { from: iso(from), to: iso(to) } });
-      const outcome = await schedules.backfill(id, { fromMs: from, toMs: to });
+    responses: {
+      202: {
+        description: "The jobs are durable, unless it is a dry run",
+        schema: backfillResponseSchema,
+      },
+    },
+    handle: async ({ params: { id }, body: { from, to, dryRun = false }, raw }, { schedules }) => {
+      noteForAudit(raw, { filter: { from: iso(from), to: iso(to) }, ...(dryRun && { dryRun }) });
+      const outcome = await schedules.backfill(id, { fromMs: from, toMs: to, dryRun });
       if (outcome.kind !== "fired") return unmetProblem(outcome, "schedule", id);
       const jobIds = outcome.jobIds.map((made) => namedRun(made).flowId ?? made);
-      noteForAudit(raw, { done: jobIds.length, ids: jobIds });
+      if (!dryRun) noteForAudit(raw, { done: jobIds.length, ids: jobIds });
       return new Reply(202, { jobIds, next: isoOrNull(outcome.nextMs) });
     },
   });

@@ -24,12 +24,13 @@ export function scheduleListRoute(): Route {
     query: scheduleListQuery,
     responses: { 200: { description: "A page", schema: schedulePageResponseSchema } },
     handle: async ({ query }, { schedules }) => {
-      const { state, name, queue, problems, search = "", limit = LIST_LIMIT_DEFAULT, cursor } =
-        query;
+      const { state, name, queue, calendar, problems, search = "", cursor } = query;
+      const { limit = LIST_LIMIT_DEFAULT } = query;
       const filter = {
         ...(state !== undefined && { state }),
         ...(name !== undefined && { name }),
         ...(queue !== undefined && { queue }),
+        ...(calendar !== undefined && { calendar }),
         ...(problems && { problems }),
       };
       return await pageResult({

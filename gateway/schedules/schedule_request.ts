@@ -106,6 +106,7 @@ export const scheduleListQuery = z.strictObject({
   queue: simpleName.optional().meta({
     description: "The queue of its job, or of its flow's first job.",
   }),
+  calendar: simpleName.optional().meta({ description: "A calendar that it excludes." }),
   problems: booleanText.optional().meta({
     description: "If true, only schedules that have `problems`.",
   }),
@@ -148,6 +149,7 @@ export const pauseSchema = z.strictObject({
 export const backfillSchema = z.strictObject({
   from: instant.meta({ description: "The first scheduled time, inclusive." }),
   to: instant.meta({ description: "The last scheduled time, inclusive." }),
+  dryRun: z.boolean().optional().meta({ description: "Name the jobs without creating them." }),
 }).superRefine(({ from, to }, context) => {
   if (to >= from) return;
   context.addIssue({ code: "custom", path: ["to"], message: "must not be before from" });

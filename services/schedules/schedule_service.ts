@@ -147,7 +147,7 @@ class Schedules implements ScheduleService {
   }
 
   async list(
-    { state, name, queue, problems, search = "", limit, cursor, ...whose }: Parameters<
+    { state, name, queue, calendar, problems, search = "", limit, cursor, ...whose }: Parameters<
       ScheduleService["list"]
     >[0],
   ): ReturnType<ScheduleService["list"]> {
@@ -166,7 +166,8 @@ class Schedules implements ScheduleService {
     });
     const has = (text: string) => text.toLowerCase().includes(search.toLowerCase());
     const records = page.snapshots.map((one) => this.#recordOf(one))
-      .filter(({ id, schedule }) => has(id) || has(schedule.spec.job.name));
+      .filter(({ id, schedule }) => has(id) || has(schedule.spec.job.name))
+      .filter(({ schedule: { spec } }) => !calendar || spec.exclude.calendars.includes(calendar));
     return { records: await withLastStates(records, system), cursor: page.cursor };
   }
 
@@ -199,7 +200,7 @@ class Schedules implements ScheduleService {
   /** As many looks, and steps of the actor, as the range takes; those that it may take are bounded. */
   async backfill(
     id: string,
-    { fromMs, toMs }: Parameters<ScheduleService["backfill"]>[1],
+    { fromMs, toMs, dryRun }: Parameters<ScheduleService["backfill"]>[1],
   ): Promise<FiredOutcome> {
     const { system, clock, recurrences } = this.deps;
     const record = await this.get(id);
@@ -207,7 +208,7 @@ class Schedules implements ScheduleService {
     const { spec, createdAtMs } = record.schedule;
     const recurrence = recurrences.ifReadable(spec, createdAtMs);
     if (recurrence === null) return { kind: "refused", why: UNREADABLE };
-    await reserveQuota(this.deps.quotas, jobsOf(record.schedule.spec));
+    if (!dryRun) await reserveQuota(this.deps.quotas, jobsOf(record.schedule.spec));
     const madeMs = await this.#madeMs(id);
     const untilMs = Math.min(toMs, clock.wallMs());
     const jobIds: string[] = [];
@@ -221,6 +222,13 @@ class Schedules implements ScheduleService {
         toMs: untilMs,
         madeMs,
       });
+      nextMs = look.nextMs;
+      if (dryRun) {
+        const waiting = new Set(record.schedule.waiting.map(({ nominalAtMs }) => nominalAtMs));
+        const timesMs = look.missingMs.filter((ms) => !waiting.has(ms));
+        jobIds.push(...timesMs.map((ms) => runId(spec, id, ms)));
+        continue;
+      }
       for (let left = look.missingMs; left.length > 0;) {
         const nominalAtMs = left.slice(0, ATOMIC_INSERTS_MAX);
         const outcome = await this.#ask(id, { kind: "backfill", nominalAtMs }).catch((error) => {
@@ -238,7 +246,6 @@ class Schedules implements ScheduleService {
         const found = nominalAtMs.filter((ms) => !made.has(runId(spec, id, ms)));
         left = [...reply.full ? found : [], ...left.slice(nominalAtMs.length)];
       }
-      nextMs = look.nextMs;
     }
     return { kind: "fired", jobIds, nextMs };
   }

@@ -183,6 +183,17 @@ Deno.test("backfill() makes and tells what is missing alone, and repeats nothing
   assert.equal(before?.last?.nominalAtMs, NOW_MS + 4 * MINUTE_MS);
 });
 
+Deno.test("a dry run of backfill() names the jobs of the real one, and creates none", async () => {
+  const { service, wake, system } = setup();
+  await service.create(specOf({ misfire: { policy: "skip", windowMs: null, max: 1 } }), "nightly");
+  await wake("nightly", 4 * MINUTE_MS);
+  await wake("nightly", 1.5 * MINUTE_MS);
+  const range = { fromMs: NOW_MS, toMs: system.nowMs + 9 * MINUTE_MS };
+  const foreseen = await service.backfill("nightly", { ...range, dryRun: true });
+  assert.ok(foreseen.kind === "fired" && foreseen.jobIds.length === 4);
+  assert.deepEqual(await service.backfill("nightly", range), foreseen);
+});
+
 Deno.test("backfill() that cannot go on tells what it made, and from where to go on", async () => {
   const { service, wake, system } = setup();
   await service.create(specOf({ misfire: { policy: "skip", windowMs: null, max: 1 } }), "nightly");

@@ -87,6 +87,8 @@ export interface ScheduleService {
       readonly state?: ScheduleStateName;
       readonly name?: string;
       readonly queue?: string;
+      /** One that it excludes; pages may then be short. */
+      readonly calendar?: string;
       /** True: only those that have problems. */
       readonly problems?: boolean;
       /** Part of its id or of its job's name, in any case; pages may then be short. */
@@ -100,9 +102,10 @@ export interface ScheduleService {
   remove(id: string): Promise<ScheduleOutcome>;
   /** Refused if it has a run of `unlessRunSinceMs` or later, or an open one that the new one must not overlap. */
   trigger(id: string, unlessRunSinceMs?: number): Promise<FiredOutcome>;
+  /** `dryRun`: names the jobs, and creates none. */
   backfill(
     id: string,
-    range: { readonly fromMs: number; readonly toMs: number },
+    range: { readonly fromMs: number; readonly toMs: number; readonly dryRun?: boolean },
   ): Promise<FiredOutcome>;
   /** The next occurrences after `afterMs`, those that don't fire included; at most `limit`, none beyond its `count`. */
   next(

@@ -4236,6 +4236,8 @@ export interface components {
             readonly from: components["schemas"]["Instant"];
             /** @description The last scheduled time, inclusive. */
             readonly to: components["schemas"]["Instant"];
+            /** @description Name the jobs without creating them. */
+            readonly dryRun?: boolean;
         };
         readonly Calendars: {
             readonly calendars: readonly {
@@ -8258,6 +8260,7 @@ export interface operations {
                 readonly state?: "active" | "paused" | "ended";
                 readonly name?: string;
                 readonly queue?: string;
+                readonly calendar?: string;
                 readonly problems?: boolean;
                 readonly search?: string;
                 readonly limit?: number;
@@ -8720,7 +8723,7 @@ export interface operations {
             };
         };
         readonly responses: {
-            /** @description The jobs are durable */
+            /** @description The jobs are durable, unless it is a dry run */
             readonly 202: {
                 headers: {
                     readonly [name: string]: unknown;
