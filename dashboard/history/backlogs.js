@@ -18,7 +18,7 @@ const COLUMNS = [
   { label: "In / min", kind: "num" },
   { label: "Out / min", kind: "num" },
   { label: "Completed / min", kind: "num" },
-  { label: "Outlook", kind: "full bare phrase" },
+  { label: "Outlook", kind: "full bare" },
 ];
 /** @type {Partial<Record<api.Backlog["trend"], string>>} */
 const TONES = { stalled: "bad", growing: "bad", "keeping-up": "active" };
