@@ -21,13 +21,42 @@ const STACK_TOKENS = {
 };
 
 /**
- * JSON as indented text, a text as it is; long ones are cut until somebody wants them whole.
+ * A value as indented JSON. A text has no quotes, unless it could be taken for another value, as "42" could.
  * @param {unknown} value
  * @param {string} [label]
  */
 export function code(value, label = "JSON") {
-  const isText = typeof value === "string";
-  const text = isText ? value : JSON.stringify(value, null, 2) ?? "";
+  return typeof value === "string" && !needsQuotes(value)
+    ? plainText(value, label)
+    : block(JSON.stringify(value, null, 2) ?? "", label, { isText: false });
+}
+
+/** @param {string} text */
+function needsQuotes(text) {
+  try {
+    JSON.parse(text);
+    return true;
+  } catch {
+    return text.trim() === "";
+  }
+}
+
+/**
+ * A text as it is.
+ * @param {string} text
+ * @param {string} label
+ */
+export function plainText(text, label) {
+  return block(text, label, { isText: true });
+}
+
+/**
+ * A long one is cut until somebody wants it whole.
+ * @param {string} text
+ * @param {string} label
+ * @param {{isText: boolean}} options
+ */
+function block(text, label, { isText }) {
   const pre = el("pre", { tabindex: "0", role: "region", "aria-label": label });
   /** @param {string} line @param {number} at */
   const paint = (line, at) => at < COLOURED_LINES ? coloured(line, JSON_TOKENS) : line;

@@ -20,6 +20,12 @@ export const STATES = [
   "failed",
   "cancelled",
 ];
+/** @typedef {api.JobStateName | "waiting"} ShownState */
+/**
+ * Scheduled jobs whose handlers wait are shown as a state of their own.
+ * @type {ShownState[]}
+ */
+export const SHOWN_STATES = STATES.flatMap((one) => one === "scheduled" ? [one, "waiting"] : [one]);
 const TERM =
   /(?:^|\s)(state|name|queue|tenant|tag|schedule|flow|waiting|worker|since|from|to|order|text):("[^"]+"(?!\S)|\S+)/g;
 /**
@@ -39,7 +45,7 @@ const SECONDS = { m: 60, h: 3_600, d: 86_400 };
 const DATE = { wanted: "a date such as 2026-03-31 or 2026-03-31T14:00", read: readDate };
 /** @type {Record<string, Reader>} */
 const VALUES = {
-  state: oneOf(STATES),
+  state: oneOf(SHOWN_STATES),
   order: oneOf(["newest", "oldest"]),
   waiting: {
     wanted: "any, nothing, flow, signal, child, sleep, or a name as in signal:approval",
@@ -78,7 +84,19 @@ export function parseQuery(line) {
     );
   });
   if ("since" in terms && "from" in terms) throw new SyntaxError("Use since: or from:, not both.");
-  return { ...terms, search: rest.trim() };
+  const { state, ...others } = terms;
+  const ofState = state && filterOfState(/** @type {ShownState} */ (state));
+  return { ...ofState || {}, ...others, search: rest.trim() };
+}
+
+/**
+ * The filter for the jobs that are shown in a state.
+ * @param {ShownState} state
+ * @returns {Record<string, string>}
+ */
+export function filterOfState(state) {
+  if (state === "waiting") return { waitingFor: "any" };
+  return state === "scheduled" ? { state, waitingFor: "nothing" } : { state };
 }
 
 /**

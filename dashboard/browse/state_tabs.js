@@ -1,6 +1,5 @@
 /**
- * StateTabs: how many jobs of a list's filter are in each state, as links to them. Scheduled jobs whose handlers
- * wait are shown as a state of their own.
+ * StateTabs: how many jobs of a list's filter are in each state, as links to them.
  * @module
  */
 import { get } from "../api.js";
@@ -8,25 +7,12 @@ import { paced } from "../history/pace.js";
 import { badge, el, link, mustFind } from "../parts/dom.js";
 import { short } from "../parts/format.js";
 import { conditions } from "../parts/job_filter.js";
-import { STATES } from "./job_query.js";
+import { filterOfState, SHOWN_STATES } from "./job_query.js";
 
 /** @import * as api from "../api_types.ts" */
-
-/** @typedef {api.JobStateName | "waiting"} ShownState */
+/** @import { ShownState } from "./job_query.js" */
 
 const EVERY_MS = 5_000;
-/** @type {ShownState[]} */
-const TABS = STATES.flatMap((state) => state === "scheduled" ? [state, "waiting"] : [state]);
-
-/**
- * The filter for the jobs that are shown in a state.
- * @param {ShownState} state
- * @returns {Record<string, string>}
- */
-export function filterOfState(state) {
-  if (state === "waiting") return { waitingFor: "any" };
-  return state === "scheduled" ? { state, waitingFor: "nothing" } : { state };
-}
 
 /**
  * @param {ShownState} state
@@ -47,7 +33,7 @@ export function stateTabs(page) {
   const filter = conditions(rest);
   const isKept = Object.keys(filter).every((name) => name === "queue");
   const chosen = waitingFor && waitingFor !== "nothing" ? "waiting" : state;
-  const tabs = [undefined, ...TABS].map((tab) => {
+  const tabs = [undefined, ...SHOWN_STATES].map((tab) => {
     const path = `/jobs?${new URLSearchParams({ ...rest, ...(tab && filterOfState(tab)) })}`;
     const label = [tab ? badge(tab) : "All", " ", el("b", {})];
     return link(path, label, { "aria-current": tab === (chosen || undefined) && "true" });
@@ -58,7 +44,7 @@ export function stateTabs(page) {
       .catch(() => null);
     if (found === null) return;
     const isCut = found.cursor !== null;
-    [found.total, ...TABS.map((tab) => countOfState(tab, found))].forEach((jobs, at) => {
+    [found.total, ...SHOWN_STATES.map((tab) => countOfState(tab, found))].forEach((jobs, at) => {
       mustFind("b", tabs[at]).textContent = isCut ? (jobs ? `${short(jobs)}+` : "") : short(jobs);
     });
   };

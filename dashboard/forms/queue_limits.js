@@ -87,11 +87,21 @@ function configurationNote({ limitsFrom, warnings = [] }) {
 }
 
 /**
- * Asks whether a queue is to follow the configuration again.
+ * Tells whether it has limits that were set through the API.
+ * @param {api.Queue} queue
+ */
+export function canBeReset({ limitsFrom, concurrency, rate, weight, perKey, keys }) {
+  if (limitsFrom !== undefined) return limitsFrom === "store";
+  const limits = [concurrency, rate, weight, keys, perKey.concurrency, perKey.rate, perKey.ordered];
+  return limits.some(Boolean) || !perKey.inherit;
+}
+
+/**
+ * Asks whether a queue is to follow the configuration again, or to have no limits if it isn't in there.
  * @param {api.Queue} queue
  * @param {() => unknown} load
  */
-export async function resetLimits({ name }, load) {
+export async function resetLimits({ name, limitsFrom }, load) {
   const reset = (/** @type {boolean} */ dryRun) =>
     call("POST", `/queue/${part(name)}/reset`, { body: { dryRun } });
   const preview = await reset(true).catch((error) => void toast(error.message, "bad"));
@@ -99,9 +109,9 @@ export async function resetLimits({ name }, load) {
   const rows = (preview.changes ?? []).map(({ setting, from, to }) => ({
     cells: [setting, from, to],
   }));
-  const answer = await ask(`Reset ${name} to cluster.json?`, {
-    text:
-      "The queue gets the file's limits, and follows later edits of it. All limits that were set here or through the API are dropped, also those of single tenants. A pause stays.",
+  const answer = await ask(`Reset ${name}${limitsFrom ? " to cluster.json" : ""}?`, {
+    text: (limitsFrom ? "The queue gets the file's limits, and follows later edits of it. " : "") +
+      "All limits that were set here or through the API are dropped, also those of single tenants. A pause stays.",
     fields: [
       rows.length === 0
         ? el("p", { class: "note" }, "No limit changes now.")

@@ -48,7 +48,8 @@ export async function rerunFrom(id, { kind, name, turn, onlyFailed }, load) {
   const [title, text, confirm] = !onlyFailed
     ? [
       `Rerun this job from ${step}?`,
-      "The results of the steps below are discarded. All others stay.",
+      "The results of the steps below are discarded. All others stay." +
+      (kind === "call" ? " The child begins anew, and repeats its completed steps." : ""),
       "Rerun the job",
     ]
     : kind === "each"

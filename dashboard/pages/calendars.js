@@ -26,6 +26,7 @@ import {
   toast,
 } from "../parts/dom.js";
 import { count, many } from "../parts/format.js";
+import { findSchedules } from "./schedules.js";
 
 /** @import * as api from "../api_types.ts" */
 
@@ -84,6 +85,7 @@ export function calendarPage(page) {
   const load = async () => {
     try {
       const calendar = await get(`/calendar/${part(name)}`, {}, page.signal);
+      const users = await findSchedules({ query: { calendar: name }, signal: page.signal });
       const { source, dates } = calendar;
       const head = page.head(
         name,
@@ -100,10 +102,15 @@ export function calendarPage(page) {
       show(
         page.view,
         head,
-        card(
-          many(dates.length, "date"),
-          { aside },
-          facts([...years].map(([year, days]) => [year, days.map(day)])),
+        el(
+          "div",
+          { class: "stack" },
+          schedulesCard(name, users),
+          card(
+            many(dates.length, "date"),
+            { aside },
+            facts([...years].map(([year, days]) => [year, days.map(day)])),
+          ),
         ),
       );
     } catch (error) {
@@ -112,6 +119,17 @@ export function calendarPage(page) {
   };
   show(page.view, page.head(name), loading());
   load();
+}
+
+/**
+ * @param {string} name of a calendar
+ * @param {api.SchedulePage} users
+ */
+function schedulesCard(name, { schedules, cursor }) {
+  const links = schedules.map(({ id }) => link(`/schedules/${part(id)}`, id, { class: "tag" }));
+  const aside = cursor !== null && link(`/schedules?calendar=${part(name)}`, "Find all");
+  const none = cursor === null && el("span", { class: "muted" }, "None");
+  return card("Schedules that exclude it", { aside }, el("p", {}, links.length > 0 ? links : none));
 }
 
 /**

@@ -23,14 +23,15 @@ import {
 import { clock, count, fullMoment, many, moment } from "../parts/format.js";
 import { actOn, COMMANDS, heldTakes } from "../parts/job_actions.js";
 import { errorText, errorTitle } from "../parts/job_error.js";
-import { searchInput } from "../parts/job_filter.js";
+import { conditions, searchInput, termsOf } from "../parts/job_filter.js";
 import { excerpt, isInUse, JobList } from "../parts/job_list.js";
 import { heldBadge, heldNote } from "../parts/job_waits.js";
 import { isOfFewTenants, tenantLinks, tenantsText } from "../parts/tenant_failures.js";
 import { Ticks } from "../parts/ticks.js";
 import { workerLinks, workersText } from "../parts/worker_failures.js";
 import { areValuesHidden } from "../settings.js";
-import { code } from "../browse/code.js";
+import { plainText } from "../browse/code.js";
+import { parseQuery } from "../browse/job_query.js";
 
 /** @import * as api from "../api_types.ts" */
 /** @import { Page } from "../app.js" */
@@ -127,11 +128,7 @@ export function failuresPage(page) {
     })
   );
   const { queue } = page.query;
-  const filter = { state: "failed", ...(queue && { queue }) };
-  const search = searchForm(
-    page,
-    (search) => location.hash = `/jobs?${new URLSearchParams({ ...filter, search })}`,
-  );
+  const search = searchForm(page, (terms) => openMatches({ ...(queue && { queue }), ...terms }));
   const bar = el(
     "div",
     { class: "list-bar" },
@@ -143,6 +140,16 @@ export function failuresPage(page) {
     : page.head("Failures");
   show(page.view, head, bar, list, ticks.bar, summary);
   page.every(EVERY_MS, () => groups.length > 0 && isInUse(list) || load());
+}
+
+/**
+ * Opens the failed jobs that match. If there are none, it opens all, because the inbox has held and retrying ones too.
+ * @param {Record<string, string>} terms
+ */
+async function openMatches(terms) {
+  const failed = { state: "failed", ...terms };
+  const found = await get("/jobs/matches", conditions(failed)).catch(() => null);
+  location.hash = `/jobs?${new URLSearchParams(found?.total === 0 ? terms : failed)}`;
 }
 
 /**
@@ -187,7 +194,7 @@ function viewOf({ dismissed, silence }) {
 
 /**
  * @param {Page} page
- * @param {(search: string) => unknown} go
+ * @param {(terms: Record<string, string>, line: string) => unknown} go
  */
 function searchForm({ query }, go) {
   const input = searchInput(query, "Search payloads and errors");
@@ -195,7 +202,8 @@ function searchForm({ query }, go) {
   /** @param {Event} event */
   const onsubmit = (event) => {
     event.preventDefault();
-    go(input.value.trim());
+    const terms = termsOf(input);
+    if (terms !== null) go(terms, input.value.trim());
   };
   return !areValuesHidden() && el("form", { role: "search", onsubmit }, input);
 }
@@ -246,12 +254,12 @@ function takes(group, command) {
 }
 
 /**
- * The buttons for whole groups, or for those of their jobs that have the text `search`.
+ * The buttons for whole groups, or for those of their jobs that match `filter`.
  * @param {api.FailureGroup[]} groups
  * @param {After} after
- * @param {{suffix?: string, search?: string}} [options]
+ * @param {{suffix?: string, filter?: Record<string, string>}} [options]
  */
-function actions(groups, after, { suffix = "", search = "" } = {}) {
+function actions(groups, after, { suffix = "", filter = {} } = {}) {
   const [{ silence }] = groups;
   /** @param {string} label @param {() => Promise<boolean>} work */
   const offer = (label, work) => button(label, () => after(work()), { needs: "write" });
@@ -266,7 +274,7 @@ function actions(groups, after, { suffix = "", search = "" } = {}) {
       const filters = able.map(({ id, held, retrying }) => ({
         failure: id,
         ...(!held && !retrying && { state: "failed" }),
-        ...(search && { search }),
+        ...filter,
       }));
       const verb = command === "accept" && suffix === "" ? "Accept" : COMMANDS[command].verb;
       return offer(`${verb}${suffix}…`, () => actOn(command, { filters, which }));
@@ -285,7 +293,9 @@ function actions(groups, after, { suffix = "", search = "" } = {}) {
 /** @param {import("../app.js").Page} page */
 export function failurePage(page) {
   const [id] = page.params;
-  const { search = "" } = page.query;
+  const filter = filterOf(page.query.search);
+  const { search = "" } = filter;
+  const isWhole = Object.keys(filter).length === 0;
   const buttons = el("div", { class: "row" });
   const head = page.head("Failure", buttons);
   const about = el("div", {}, loading(3));
@@ -294,8 +304,8 @@ export function failurePage(page) {
       const { total } = await get("/jobs/matches", { failure: id }, page.signal);
       const group = total > 0 && await get(`/failures/${part(id)}`, {}, page.signal);
       if (group) show(head.children[0], `${group.error?.name ?? "Failure"} in ${group.name}`);
-      const suffix = search === "" ? " all" : " matching";
-      refresh(buttons, group && actions([group], (work) => list.after(work), { suffix, search }));
+      const suffix = isWhole ? " all" : " matching";
+      refresh(buttons, group && actions([group], (work) => list.after(work), { suffix, filter }));
       show(about, group && groupCard(group));
     } catch (error) {
       if (!page.signal.aborted) show(about, failure(error, load));
@@ -303,7 +313,7 @@ export function failurePage(page) {
   };
   /** @type {JobList} */
   const list = new JobList(page, {
-    filter: () => ({ failure: id, ...(search && { search }) }),
+    filter: () => ({ failure: id, ...filter }),
     columns: jobColumns(id),
     cells: (job) => [
       link(`/jobs/${part(job.id)}`, job.id),
@@ -320,7 +330,7 @@ export function failurePage(page) {
     ],
     none: () =>
       empty(
-        search === "" ? "No job is left with this error" : "No job matches",
+        isWhole ? "No job is left with this error" : "No job matches",
         link("/failures", "Back to the inbox"),
       ),
     changed: load,
@@ -329,11 +339,23 @@ export function failurePage(page) {
     "div",
     { class: "list-bar apart" },
     el("h2", {}, "Jobs"),
-    searchForm(page, (search) => page.filter({ search })),
+    searchForm(page, (_, search) => page.filter({ search })),
   );
   show(page.view, crumb("/failures", "Failures"), head, about, bar, list.node);
   load();
   page.every(EVERY_MS, () => about.querySelector(".loading, [open]") || isInUse(about) || load());
+}
+
+/**
+ * The conditions of a search box's line. One with a wrong term, which only an edited address has, is all text.
+ * @param {string} [line]
+ */
+function filterOf(line = "") {
+  try {
+    return conditions(parseQuery(line));
+  } catch {
+    return { search: line };
+  }
 }
 
 /** @param {api.FailureGroup} group */
@@ -365,7 +387,7 @@ function groupCard({ error, name, queue, location, silence, ...group }) {
           "details",
           { class: "trace" },
           el("summary", {}, "Stack trace"),
-          code(stacks.join("\nCaused by: "), "Stack trace"),
+          plainText(stacks.join("\nCaused by: "), "Stack trace"),
         ),
     ),
   );

@@ -235,6 +235,7 @@ function actions(flow, load) {
     const agreed = await ask("Cancel this flow?", {
       text: "Running jobs are stopped and no further jobs start, including compensations.",
       confirm: "Cancel the flow",
+      cancel: "Keep the flow",
       kind: "danger",
     });
     if (agreed !== null) await act(() => call("DELETE", path), "Cancelled", load);

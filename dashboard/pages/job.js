@@ -17,6 +17,7 @@ import {
   loading,
   show,
 } from "../parts/dom.js";
+import { heldBelowNotes } from "../parts/held_below.js";
 import { hiddenValue } from "../parts/hidden_values.js";
 import { details } from "../parts/job_details.js";
 import { startOf } from "../parts/job_times.js";
@@ -94,6 +95,8 @@ class JobView {
   /** The cards that show a value, by its node. @type {WeakMap<HTMLElement, HTMLElement>} */
   #cards = new WeakMap();
   #drawn = "";
+  /** @type {api.Job | null} */
+  #job = null;
 
   /**
    * @param {Page} page
@@ -105,6 +108,7 @@ class JobView {
     this.timeline = new TimelineCard(page, load);
     this.stream = new StreamCard(page.signal);
     this.log = new LogCard(page.signal);
+    this.held = heldBelowNotes(page, () => this.#job);
     const columns = el(
       "div",
       { class: "job-columns" },
@@ -112,7 +116,7 @@ class JobView {
       this.#data,
       !areValuesHidden() && this.log.node,
     );
-    this.body = el("div", { class: "stack job" }, this.#notes, columns);
+    this.body = el("div", { class: "stack job" }, this.held.node, this.#notes, columns);
   }
 
   /** @param {api.Job} job */
@@ -122,6 +126,9 @@ class JobView {
 
   /** @param {api.Job} job */
   draw(job) {
+    const isNew = this.#job?.state !== job.state;
+    this.#job = job;
+    if (isNew) this.held.load();
     this.stream.update(job);
     const start = startOf(job, this.timeline.firstEntryAt);
     const drawn = JSON.stringify([{ ...job, stream: job.stream !== undefined }, start]);

@@ -3,7 +3,8 @@
  * @module
  */
 import { get, part } from "../api.js";
-import { countOfState, filterOfState } from "../browse/state_tabs.js";
+import { filterOfState } from "../browse/job_query.js";
+import { countOfState } from "../browse/state_tabs.js";
 import { waitLinks } from "../browse/wait_links.js";
 import { historyCharts } from "../history/history_charts.js";
 import { liveCharts } from "../history/live_charts.js";
@@ -38,7 +39,7 @@ import { failuresNote } from "./failures.js";
 
 /** @import * as api from "../api_types.ts" */
 /** @import { Page } from "../app.js" */
-/** @import { ShownState } from "../browse/state_tabs.js" */
+/** @import { ShownState } from "../browse/job_query.js" */
 
 /** @type {ShownState[]} */
 const STATES = [

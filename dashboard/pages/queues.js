@@ -4,6 +4,7 @@
  */
 import { call, get, part } from "../api.js";
 import {
+  canBeReset,
   editLimits,
   editTenantLimits,
   paceText,
@@ -29,7 +30,8 @@ import { count, many } from "../parts/format.js";
 import { pauseNotes } from "../parts/pause_notes.js";
 import { lengthField, pauseAllButton } from "../parts/pauses.js";
 import { Tenants } from "../parts/tenants.js";
-import { countOfState, filterOfState } from "../browse/state_tabs.js";
+import { filterOfState } from "../browse/job_query.js";
+import { countOfState } from "../browse/state_tabs.js";
 import { backlogsCard } from "../history/backlogs.js";
 import { queueActivity } from "../history/queue_activity.js";
 
@@ -52,7 +54,7 @@ const COLUMNS = [
   { label: "State", kind: "bare" },
   { label: "Last hour", kind: "full bare" },
   ...STATES.map((state) => ({ label: state[0].toUpperCase() + state.slice(1), kind: "num" })),
-  { label: "Limits", kind: "full phrase" },
+  { label: "Limits", kind: "full" },
   { label: "Change", kind: "full bare" },
 ];
 
@@ -235,7 +237,7 @@ function changes(settings, tenants, load) {
         "aria-label": `Limit a tenant in ${name}`,
       },
     ),
-    settings.limitsFrom === "store" &&
+    canBeReset(settings) &&
     button("Reset…", () => resetLimits(settings, load), { needs, "aria-label": `Reset ${name}` }),
   ];
 }

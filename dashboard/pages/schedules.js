@@ -37,7 +37,7 @@ import { areValuesHidden } from "../settings.js";
 import { hiddenValue } from "../parts/hidden_values.js";
 import { errorText } from "../parts/job_error.js";
 import { took } from "../parts/job_times.js";
-import { ledgerTable, madeLink } from "../parts/schedule_ledger.js";
+import { ledgerCard, madeLink } from "../parts/schedule_ledger.js";
 import { PROBLEM_TITLES, problemsNote, scheduleProblemsNote } from "../parts/schedule_problems.js";
 import { code } from "../browse/code.js";
 
@@ -102,7 +102,8 @@ export function schedulesPage(page) {
   show(
     page.view,
     page.head(
-      query.queue ? `Schedules of queue ${query.queue}` : "Schedules",
+      "Schedules" + (query.queue ? ` of queue ${query.queue}` : "") +
+        (query.calendar ? ` with calendar ${query.calendar}` : ""),
       editorLink("/new/schedule", "New schedule", "primary"),
     ),
     form,
@@ -111,7 +112,7 @@ export function schedulesPage(page) {
   );
   const load = async () => {
     try {
-      const { schedules, cursor } = await search(page);
+      const { schedules, cursor } = await findSchedules(page);
       refresh(
         list,
         query.problems ? problemsNote(schedules) : null,
@@ -129,9 +130,9 @@ export function schedulesPage(page) {
 
 /**
  * A search finds few in each request: it reads on.
- * @param {Page} page
+ * @param {Pick<Page, "query" | "signal">} page
  */
-async function search({ query, signal }) {
+export async function findSchedules({ query, signal }) {
   const schedules = [];
   /** @type {string | null} */
   let cursor = query.cursor;
@@ -229,19 +230,20 @@ function schedulesTable(schedules, load) {
 export function schedulePage(page) {
   const [id] = page.params;
   const path = /** @type {const} */ (`/schedule/${part(id)}`);
+  const after = Number(page.query.cursor) || undefined;
   let drawn = "";
   const load = async () => {
     try {
       const [schedule, { next }, ledger, { jobs: runs }] = await Promise.all([
         get(path, {}, page.signal),
         get(`${path}/next`, { count: NEXT }, page.signal),
-        get(`${path}/occurrences`, { limit: 50 }, page.signal),
+        get(`${path}/occurrences`, { limit: LIMIT, after }, page.signal),
         get("/jobs", { scheduleId: id, limit: NEXT }, page.signal),
       ]);
-      const now = JSON.stringify([schedule, next, runs.map(({ version }) => version)]);
+      const now = JSON.stringify([schedule, next, ledger, runs.map(({ version }) => version)]);
       if (now === drawn) return;
       drawn = now;
-      draw(page, { schedule, next, runs, occurrences: ledger.occurrences, load });
+      draw(page, { schedule, next, runs, ledger, load });
     } catch (error) {
       drawn = "";
       if (!page.signal.aborted) show(page.view, page.head(id), failure(error, load));
@@ -253,9 +255,9 @@ export function schedulePage(page) {
 
 /**
  * @param {Page} page
- * @param {api.ScheduleNext & Pick<api.ScheduleOccurrences, "occurrences"> & {schedule: api.Schedule, runs: readonly api.Job[], load: () => unknown}} options
+ * @param {api.ScheduleNext & {ledger: api.ScheduleOccurrences, schedule: api.Schedule, runs: readonly api.Job[], load: () => unknown}} options
  */
-function draw(page, { schedule, next, runs, occurrences, load }) {
+function draw(page, { schedule, next, runs, ledger, load }) {
   const head = page.head(schedule.id, switches(schedule, load));
   head.children[0].after(badge(schedule.state));
   head.prepend(crumb("/schedules", "Schedules"));
@@ -286,7 +288,7 @@ function draw(page, { schedule, next, runs, occurrences, load }) {
           ? card("Last runs", {}, runsTable(runs, schedule))
           : card("Graph", {}, planGraph(schedule.flow ?? {})),
       ),
-      card("Ledger: the outcome of each scheduled time", {}, ledgerTable(occurrences, schedule)),
+      ledgerCard(page, ledger, schedule),
       templateCard(schedule),
     ),
   );

@@ -156,6 +156,9 @@ function commands(webhook, load) {
     if (agreed !== null) await act(() => call("DELETE", path), "Deleted", load);
   };
   return [
+    // Resuming ends the backoff.
+    status === "failing" &&
+    command("Try now", () => act(() => post(`${path}/resume`), "Trying now", load), "primary"),
     command("Test", () => act(test, "The test event was delivered", load)),
     command("Edit…", edit),
     status === "paused"

@@ -6,7 +6,7 @@ import { call, part } from "../api.js";
 import { CHANNEL_TYPES, editChannel, editRule, testChannel } from "../forms/alert_forms.js";
 import { ask } from "./dialogs.js";
 import { act, button, card, el, empty, table } from "./dom.js";
-import { moment, span } from "./format.js";
+import { clock, LOCAL_ZONE, moment, span } from "./format.js";
 
 /** @import * as api from "../api_types.ts" */
 /** @import { Attributes } from "./dom.js" */
@@ -133,8 +133,15 @@ function conditionsOf({ on, match, silence, threshold: { count, window, depth, a
     backlog && depth !== undefined && `over ${depth} waiting`,
     backlog && age !== undefined && `waiting over ${span(age)}`,
     on.includes("failure-rate") && `${Number((rate * 100).toFixed(1))} % failed`,
-    ...silence.map(({ from, to }) => `not ${from} to ${to}`),
+    ...silence.map(quietText),
   ].filter(Boolean).join(" · ");
+}
+
+/** @param {api.AlertRule["silence"][number]} period */
+function quietText({ from, to, days = [], timezone }) {
+  if (timezone === undefined) return `quiet ${clock(from)} to ${clock(to)} ${LOCAL_ZONE}`;
+  const names = days.map((day) => day[0].toUpperCase() + day.slice(1));
+  return `quiet ${names.join(", ") || "daily"} ${from} to ${to} ${timezone}`;
 }
 
 /**

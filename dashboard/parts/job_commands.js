@@ -163,6 +163,7 @@ async function cancel({ id, name, state, upfront, collected }, load) {
     }`,
     fields: [el("div", { class: "action-report" }, items, consequences)],
     confirm: "Cancel the job",
+    cancel: "Keep the job",
     kind: "danger",
   });
   if (agreed !== null) await act(() => call("DELETE", `/job/${part(id)}`), "Cancelled", load);
@@ -237,7 +238,7 @@ async function purge({ id, name, upfront }, load) {
 }
 
 /** @param {Pick<api.Job, "id">} job */
-async function retry({ id }) {
+export async function retry({ id }) {
   const { warnings = [] } = await post(`/job/${part(id)}/retry`);
   for (const text of warnings) toast(`Warning: ${text}`, "bad");
 }

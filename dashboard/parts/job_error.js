@@ -2,7 +2,7 @@
  * JobError: all that is known of an error.
  * @module
  */
-import { code } from "../browse/code.js";
+import { plainText } from "../browse/code.js";
 import { firstChars } from "./cut.js";
 import { el, facts } from "./dom.js";
 
@@ -17,12 +17,12 @@ export function errorText(error) {
 }
 
 /**
- * The same with its class in bold.
+ * The same with its class in bold. A search for this text finds the error.
  * @param {{name: string, message: string}} error
  * @param {number} [charsMax] of the message
  */
 export function errorTitle({ name, message }, charsMax = Infinity) {
-  return [el("b", {}, name), " ", el("bdi", {}, firstChars(message, charsMax))];
+  return [el("b", {}, `${name}:`), " ", el("bdi", {}, firstChars(message, charsMax))];
 }
 
 /**
@@ -39,7 +39,7 @@ export function errorOf({ name, message, stack, code: known, details, cause, err
   return el(
     "div",
     { class: "stack" },
-    stack ? code(stack, "Stack") : el("p", {}, errorTitle({ name, message })),
+    stack ? plainText(stack, "Stack") : el("p", {}, errorTitle({ name, message })),
     fields.some(([, value]) => value !== undefined)
       ? facts(fields.map(([field, value]) => [field, factOf(field, value)]))
       : null,
@@ -55,5 +55,5 @@ export function errorOf({ name, message, stack, code: known, details, cause, err
 function factOf(field, value) {
   if (value === undefined) return null;
   const text = String(value);
-  return text.includes("\n") ? code(text, field) : text;
+  return text.includes("\n") ? plainText(text, field) : text;
 }

@@ -98,7 +98,6 @@ export function filterForm(page) {
     query,
     areValuesHidden() ? "Id, or state:failed" : "Id, text or state:failed",
   );
-  search.addEventListener("input", () => search.setCustomValidity(""));
   /** @param {string} name @param {Attributes} [more] */
   const text = (name, more = {}) => el("input", { ...quiet, value: query[name] ?? "", ...more });
   const name = text("name", { list: "job-names" });
@@ -173,7 +172,7 @@ function spansWith(seconds) {
  * Null: the box says what is wrong.
  * @param {HTMLInputElement} input
  */
-function termsOf(input) {
+export function termsOf(input) {
   try {
     const terms = parseQuery(input.value);
     if (terms.search === "" || !areValuesHidden()) return terms;
@@ -195,7 +194,9 @@ function termsOf(input) {
  */
 export function searchInput({ search: value = "" }, placeholder) {
   const quiet = { type: "search", autocomplete: "off", spellcheck: "false", maxlength: 200 };
-  return el("input", { ...quiet, name: "search", value, placeholder, "data-search": true });
+  const input = el("input", { ...quiet, name: "search", value, placeholder, "data-search": true });
+  input.addEventListener("input", () => input.setCustomValidity(""));
+  return input;
 }
 
 /**

@@ -3,17 +3,29 @@
  * @module
  */
 import { part } from "../api.js";
-import { badge, empty, link, table } from "./dom.js";
+import { badge, card, el, empty, link, pagerOf, table } from "./dom.js";
 import { moment, zonedClock } from "./format.js";
 
 /** @import * as api from "../api_types.ts" */
 /** @import { Child } from "./dom.js" */
 
 /**
+ * @param {import("../app.js").Page} page
+ * @param {api.ScheduleOccurrences} ledger
+ * @param {api.Schedule} schedule
+ */
+export function ledgerCard(page, { occurrences, cursor }, schedule) {
+  const aside = (cursor !== null || page.query.cursor !== undefined) &&
+    el("nav", { class: "row", "aria-label": "Pages of the ledger" }, pagerOf(page, "", cursor));
+  const title = "Ledger: the outcome of each scheduled time";
+  return card(title, { aside }, ledgerTable(occurrences, schedule));
+}
+
+/**
  * @param {api.ScheduleOccurrences["occurrences"]} occurrences
  * @param {api.Schedule} schedule
  */
-export function ledgerTable(occurrences, { timezone }) {
+function ledgerTable(occurrences, { timezone }) {
   if (occurrences.length === 0) return empty("No entries yet");
   const columns = [{ label: "Time" }, { label: "Outcome" }, { label: "Due" }, { label: "Job" }, {
     label: "Node",

@@ -6,7 +6,7 @@
  * @module
  */
 import { call, get, part } from "../api.js";
-import { filterOfState } from "../browse/state_tabs.js";
+import { filterOfState } from "../browse/job_query.js";
 import { editTenantLimits, rateText } from "../forms/queue_limits.js";
 import { paced } from "../history/pace.js";
 import { act, badge, button, card, el, link, table } from "./dom.js";

@@ -7,9 +7,10 @@ import { get, part } from "../api.js";
 import { code } from "../browse/code.js";
 import { rerunFrom } from "../forms/rerun.js";
 import { firstChars } from "../parts/cut.js";
-import { button, el, facts, link, show } from "../parts/dom.js";
+import { act, button, el, facts, link, show } from "../parts/dom.js";
 import { clock, count, fullMoment, many } from "../parts/format.js";
 import { hiddenValue } from "../parts/hidden_values.js";
+import { retry } from "../parts/job_commands.js";
 import { errorText } from "../parts/job_error.js";
 import { childLinks, progressText, waitText } from "../parts/job_waits.js";
 import { shortWorkerId } from "../parts/worker_failures.js";
@@ -63,7 +64,7 @@ const PAUSES = new Map([["Postponed", "postponed"], ["Waiting", "waiting"], [
 /** The steps that libraries store for themselves. */
 const MARKER = /^(patched|submitted before checkpoint) \[key /;
 /** A child may get its time from another node than its parent did. */
-const CLOCKS_APART_MS = 60_000;
+export const CLOCKS_APART_MS = 60_000;
 const BRIEF_CHARS = 120;
 const ERROR_CHARS = 1_000;
 
@@ -240,8 +241,8 @@ function entryItem(entry, context, { mayBeRestarted }) {
     ],
     commands: () => [
       !isFailed && opener(),
-      isFailed && kind === "call" && context.job.state === "failed" &&
-      el("p", {}, "A rerun repeats the child's completed steps. This job's Retry keeps them."),
+      isFailed && kind === "call" && context.job.state === "failed" && childId !== null &&
+      !mayNeedRepair(entry, context) && retryButton(childId, context),
       isFailed && isRerunStart(entry, context) && mayNeedRepair(entry, context) &&
       repairButton(entry, context),
       !isOpen && isRerunStart(entry, context) && rerunButton(entry, context),
@@ -273,6 +274,20 @@ function repairButton({ kind, name, turn, children }, { job: { id }, reload }) {
   const items = children?.skipped ? "failed and skipped items" : "failed items";
   const label = kind === "each" ? `Retry the ${items}…` : "Retry only this step…";
   return el("p", {}, button(label, repair, { needs: "write" }));
+}
+
+/**
+ * @param {string} id of a child
+ * @param {Context} context
+ */
+function retryButton(id, { reload }) {
+  const work = () => act(() => retry({ id }), "The child will run again", reload);
+  return el(
+    "p",
+    {},
+    button("Retry the child", work, { kind: "primary", needs: "write" }),
+    " It keeps its completed steps, and the jobs that failed for it go on.",
+  );
 }
 
 /**
