@@ -9,6 +9,7 @@
  */
 import type { Executor } from "./dispatch/executor.ts";
 import type { GatewayServices } from "./gateway/options.ts";
+import type { Repairs } from "./actors/feature.ts";
 import { assemble, type Assembly, gatewayOptionsOf } from "./node/assembly.ts";
 import type { NodeOptions } from "./node/options.ts";
 import { joinOlderPlaces, readOlderPlaces } from "./node/older_jobs.ts";
@@ -251,6 +252,7 @@ function partsOf(
     traces,
     memory,
     shards: config.shards,
+    repairs: (): Repairs => repairs,
   });
   const { system, alerts, submissions } = node;
   const guard = openSecurity({ ...node, loadKeys });
@@ -269,7 +271,10 @@ function partsOf(
     own: new Map([...alerts.handlers, ...sqlJobs.handlers]),
     replaceable: brokers?.handlers,
   });
-  const { services, inboxJobs }: ReturnType<typeof servicesOf> = servicesOf({ ...node, executor });
+  const { services, inboxJobs, repairs }: ReturnType<typeof servicesOf> = servicesOf({
+    ...node,
+    executor,
+  });
   metrics?.join({
     ...node,
     connections: brokers?.status,

@@ -5,10 +5,12 @@
  */
 import type { StoredKinds } from "../runtime/unreadable.ts";
 import type { ReportEvents } from "./alert/event.ts";
+import type { FlowDriverOptions } from "./flow/flow_driver.ts";
 import type { ActorHost } from "./host_driver.ts";
 import type { BeginTrace } from "./job/job_trace.ts";
 import type { FanOutQuotas, QuotaAccount } from "./job/quota/quota_counter.ts";
 import type { JobTemplate } from "./job/spec.ts";
+import type { ChildNewsOptions } from "./job/waits/outbox_driver.ts";
 import type { IsForWorkers } from "./job/worker_lanes.ts";
 import type { NodeSettings } from "./node_settings.ts";
 
@@ -33,6 +35,14 @@ export interface ReservedIds {
   readonly ofJobs?: true;
 }
 
+/** What actors need of the job service, which alone can retry jobs as a user does. */
+export interface Repairs {
+  /** Finishes a stored follow-up (job.FU1). */
+  readonly followUp: ChildNewsOptions["followUp"];
+  /** What a flow asks before it retries one of its jobs. */
+  readonly repairForFlow: FlowDriverOptions["repair"];
+}
+
 /** What features get of their node. */
 export interface FeatureNode {
   readonly host: ActorHost;
@@ -47,6 +57,8 @@ export interface FeatureNode {
   readonly isForWorkers: IsForWorkers;
   /** Gives the job of a schedule the options that its handler declares now. */
   readonly currentJobOf: (job: JobTemplate) => JobTemplate;
+  /** The job service is built on the features, so ask only once the node has started. */
+  readonly repairs: () => Repairs;
   /** The parts of another feature, which is installed first if it isn't yet. */
   partsOf<Parts>(feature: { readonly install: (node: FeatureNode) => Parts }): Parts;
 }

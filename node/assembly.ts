@@ -47,18 +47,20 @@ import { Receipts } from "../services/jobs/submit/receipts.ts";
 import { failureJobOf } from "./failure_jobs.ts";
 import type { Submission } from "../actors/job/submitting/submission.ts";
 
-export interface AssemblyOptions extends
-  Partial<Pick<ActorsOptions, "failsOnMismatch">>,
-  Pick<
-    SystemOptions,
-    | "checkedClock"
-    | "processorMs"
-    | "staysWhenSlow"
-    | "description"
-    | "hasOwnStore"
-    | "afterInput"
-    | "reindexMarks"
-  > {
+export interface AssemblyOptions
+  extends
+    Pick<ActorsOptions, "repairs">,
+    Partial<Pick<ActorsOptions, "failsOnMismatch">>,
+    Pick<
+      SystemOptions,
+      | "checkedClock"
+      | "processorMs"
+      | "staysWhenSlow"
+      | "description"
+      | "hasOwnStore"
+      | "afterInput"
+      | "reindexMarks"
+    > {
   readonly config: Config;
   readonly clock: Clock;
   readonly log: Log;
@@ -148,6 +150,7 @@ export function assemble(options: AssemblyOptions): Assembly {
     coolDown: (request) => timedPauses.coolDown(request),
     chance: Math.random,
     report: alerts.report,
+    repairs: options.repairs,
     failsOnMismatch: options.failsOnMismatch ?? false,
     histories: new HistoryGate(options.memory, (lane) => system.capacityFreed(lane)),
     historyCache: historyCacheIn(cache),

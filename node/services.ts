@@ -23,6 +23,7 @@ import { ReplayService } from "../services/replays/replay_service.ts";
 import { IdRuns } from "../runtime/store/id_runs.ts";
 import { storeKindOf } from "../runtime/store/kinds.ts";
 import { IdMaker } from "../runtime/ids.ts";
+import type { Repairs } from "../actors/feature.ts";
 import type { Assembly } from "./assembly.ts";
 import { wrapServices } from "./service_wrappers.ts";
 
@@ -32,10 +33,14 @@ export interface ServicesOptions extends Assembly, Pick<JobServiceDeps, "onStrea
 
 type NodeServices = Omit<GatewayServices, "node"> & { readonly workers: WorkerService };
 
+/** Before the node's wrappers. */
+type BasicServices = NodeServices & { readonly jobs: ReturnType<typeof createJobService> };
+
 interface ServicesOfNode {
   readonly services: NodeServices;
   /** Submits the rows of the store's inbox, whose reader records its own spans. */
   readonly inboxJobs: NodeServices["jobs"];
+  readonly repairs: Repairs;
 }
 
 export function servicesOf(options: ServicesOptions): ServicesOfNode {
@@ -48,10 +53,11 @@ export function servicesOf(options: ServicesOptions): ServicesOfNode {
   return {
     services: { ...plain, ...wrapServices(plain, options) },
     inboxJobs: plain.jobs,
+    repairs: basic.jobs.repairs,
   };
 }
 
-function basicServices(options: ServicesOptions): NodeServices {
+function basicServices(options: ServicesOptions): BasicServices {
   const { system, clock, feed, queues, features, executor, alerts, metrics, quotas } = options;
   const ids = new IdMaker((count) => crypto.getRandomValues(new Uint8Array(count)));
   const { store, shards } = options.config;
@@ -60,7 +66,7 @@ function basicServices(options: ServicesOptions): NodeServices {
   const isMissing = (name: string, queue?: string) => options.dispatcher.isMissing(name, queue);
   const missing = () =>
     missingHandlerExplainer(options.config.node.id, () => executor.status(), isMissing);
-  const services: Omit<NodeServices, "backlogs" | "deadlocks"> = {
+  const services: Omit<BasicServices, "backlogs" | "deadlocks"> = {
     ...servicesOfFeatures(features),
     timedPauses: options.timedPauses,
     tenants: options.tenants,
@@ -86,8 +92,6 @@ function basicServices(options: ServicesOptions): NodeServices {
       isForWorkers: options.isForWorkers,
       newIncarnation: options.newIncarnation,
       onStreamRefresh: options.onStreamRefresh,
-      followUpWith: features.jobs.followUpWith,
-      repairForFlowsWith: features.flows.repairWith,
     }),
     workers: new WorkerService({
       system,

@@ -14,7 +14,7 @@ import { SCHEDULE_KIND } from "../schedule/codec.ts";
 import { scheduleActorId } from "../schedule/ids.ts";
 import { flowBehaviour } from "./behaviour.ts";
 import { decodeFlow, FLOW_KIND, readFlowJob } from "./codec.ts";
-import { FlowDriver, type FlowDriverOptions } from "./flow_driver.ts";
+import { FlowDriver } from "./flow_driver.ts";
 import { FLOW_ID_SUFFIX } from "./ids.ts";
 import { RecentEnds } from "./recent_ends.ts";
 import { FLOW_OUTBOX, newsForFlows } from "./upfront/news.ts";
@@ -29,7 +29,7 @@ const NEWS_AWAKE_MAX = 512;
 export const flowFeature = {
   kinds: { [FLOW_KIND]: { read: readFlow, journals }, ...storedEntries(FLOW_OUTBOX) },
   reservedIds: [idsEndingIn(FLOW_ID_SUFFIX)],
-  install({ host, settings, report, isOrdered, isForWorkers }) {
+  install({ host, settings, report, isOrdered, isForWorkers, repairs }) {
     const { system, clock } = host;
     const recentEnds = new RecentEnds(clock);
     host.events.subscribe(recentEnds);
@@ -37,9 +37,8 @@ export const flowFeature = {
     const upfront = new UpfrontDriver(system, clock);
     host.outbox(upfront.route, NEWS_AWAKE_MAX);
     host.events.subscribe({ messages: newsForFlows });
-    let repair: FlowDriverOptions["repair"] | undefined;
     const driver = new FlowDriver({
-      repair: (id, retry) => repair?.(id, retry) ?? Promise.resolve(undefined),
+      repair: (id, retry) => repairs().repairForFlow(id, retry),
       upfront,
       clock,
       recentEnds,
@@ -61,10 +60,6 @@ export const flowFeature = {
       perform: (effect, snapshot) => driver.perform(effect, snapshot),
       admission: AWAKE_MAX,
     });
-    return {
-      /** Only the job service can repair fan-outs. */
-      repairWith: (given: FlowDriverOptions["repair"]) => void (repair = given),
-    };
   },
 } satisfies Feature;
 

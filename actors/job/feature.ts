@@ -18,7 +18,7 @@ import { journalsOf } from "./journals.ts";
 import { endLeftovers } from "./leftovers_driver.ts";
 import { LOG_STREAM } from "./state.ts";
 import { CHILD_NEWS_MARK, CHILD_OUTBOX } from "./waits/outbox.ts";
-import { ChildNewsDriver, type ChildNewsOptions } from "./waits/outbox_driver.ts";
+import { ChildNewsDriver } from "./waits/outbox_driver.ts";
 
 /** Entries that are told at once; the others wait for a moment. */
 const NEWS_AWAKE_MAX = 512;
@@ -32,17 +32,15 @@ export const jobFeature = {
   reservedIds: [
     { has: (id) => id.includes(CHILD_NEWS_MARK), rule: `must not contain ${CHILD_NEWS_MARK}` },
   ],
-  install({ host, quotas }) {
+  install({ host, quotas, repairs }) {
     const { system, clock } = host;
-    let followUp: ChildNewsOptions["followUp"] = () =>
-      Promise.reject(new Error("the job service has not started yet"));
     const news = new ChildNewsDriver({
       system,
       quotas,
       passOnSignals: (id) => passOnSignals(system, id, clock.wallMs()),
       settleLateJob: (id) => settleLateJob(system, id),
       endLeftovers: (job) => endLeftovers(system, job),
-      followUp: (stored) => followUp(stored),
+      followUp: (stored) => repairs().followUp(stored),
       tellKey: (id, jobId) =>
         system.signal({ kind: kindOfObserver(id), id }, { kind: "job-over", jobId }),
       nowMs: () => clock.wallMs(),
@@ -55,10 +53,6 @@ export const jobFeature = {
     host.events.subscribe(
       observersBy((id, message) => system.signal({ kind: kindOfObserver(id), id }, message)),
     );
-    return {
-      /** Only the job service can retry jobs as a user does. */
-      followUpWith: (finish: ChildNewsOptions["followUp"]) => void (followUp = finish),
-    };
   },
 } satisfies Feature;
 

@@ -42,6 +42,7 @@ import type { StepScope } from "../steps/scope.ts";
 import type { Backoff, StepHost } from "../steps/parts.ts";
 import { notRunAgain } from "../steps/step_errors.ts";
 import { Steps } from "../steps/steps.ts";
+import type { DeliveryListener } from "../waits/delivery_queue.ts";
 import { WaitFunctions } from "../waits/wait_functions.ts";
 import { never } from "../waits/watched.ts";
 import { cut, reportOf } from "./error_report.ts";
@@ -93,6 +94,8 @@ export class Attempt implements StepHost, CheckpointHost {
   #submitted: SubmitCall | undefined;
   /** Its job is to be held, whatever else its code does. */
   #isHeld = false;
+  /** Its job is suspended, and its handler should call nothing more. */
+  #watchesLateCalls = false;
   /** The outcome that the attempt is bound to have. */
   #fate: AttemptOutcome | undefined;
   /** The payload with which the job continues, as JSON text. */
@@ -321,6 +324,7 @@ export class Attempt implements StepHost, CheckpointHost {
       steps,
       guard,
       hold,
+      noteLateCall: (name) => this.noteLateCall(name),
       valueBytesMax: this.valueBytesMax,
       signal,
       bigint,
@@ -340,13 +344,24 @@ export class Attempt implements StepHost, CheckpointHost {
     });
   }
 
+  get waitsListener(): DeliveryListener | undefined {
+    return this.#waits?.listener;
+  }
+
+  onGiven(position: number): void {
+    this.#guard?.onGiven(position);
+  }
+
   /** A handler that unwinds may rightly call further steps, in `catch` or `finally`. */
   #watchLateCalls(outcome: AttemptOutcome): void {
-    const { lateCalls, unwind } = this.#parts;
-    if (outcome.kind !== "interrupted" || !outcome.waits || unwind === "always") return;
+    if (outcome.kind !== "interrupted" || !outcome.waits || this.#parts.unwind === "always") return;
+    this.#watchesLateCalls = true;
+  }
+
+  noteLateCall(name: string): void {
+    if (!this.#watchesLateCalls) return;
     const { jobId, name: handler } = this.#facts;
-    this.steps.deliveries.onLateCall = (name) =>
-      lateCalls?.note({ jobId, handler, name }, this.#nowMs());
+    this.#parts.lateCalls?.note({ jobId, handler, name }, this.#nowMs());
   }
 
   /** A job may be waiting for what it has submitted. */

@@ -7,7 +7,6 @@
  */
 import { BACKOFF } from "../../actors/job/attempt/waits.ts";
 import { Map } from "../attempt/primordials.ts";
-import type { DeliveryQueue } from "../waits/delivery_queue.ts";
 import { changeOf, type Entry, type Use } from "./entries.ts";
 
 type Named = Pick<Use, "kind" | "name">;
@@ -28,10 +27,13 @@ export class Acceptance {
   #lastCalled = 0;
   readonly #letPass = new Set<string>();
 
-  constructor(replay: Replay, accepted: readonly string[], deliveries: DeliveryQueue) {
+  constructor(replay: Replay, accepted: readonly string[]) {
     this.#replay = replay;
     this.#accepted = accepted;
-    deliveries.onGiven = (position) => this.#given.set(position, this.#given.size);
+  }
+
+  onGiven(position: number): void {
+    this.#given.set(position, this.#given.size);
   }
 
   called({ kind, name }: Named): void {

@@ -70,7 +70,7 @@ export class ReplayGuard {
   constructor(parts: GuardParts) {
     this.#parts = parts;
     const accepted = parts.waits?.accepted;
-    if (accepted?.length) this.#acceptance = new Acceptance(this, accepted, parts.deliveries);
+    if (accepted?.length) this.#acceptance = new Acceptance(this, accepted);
   }
 
   get entries(): readonly Entry[] {
@@ -93,6 +93,11 @@ export class ReplayGuard {
       !isOptional && position < Infinity && !(this.hasResumed && key !== undefined)
     );
     return last !== undefined && this.#parts.deliveries.isBefore(last.position);
+  }
+
+  /** The handler gets the result at this position. */
+  onGiven(position: number): void {
+    this.#acceptance?.onGiven(position);
   }
 
   hasReached({ id }: Entry): boolean {

@@ -12,6 +12,7 @@ import type { StatusReports } from "../attempt/status.ts";
 import type { ReplayGuard } from "../replay/guard.ts";
 import type { ReplayMismatchError } from "../replay/mismatches.ts";
 import type { Warn } from "../replay/warnings.ts";
+import type { DeliveryHost } from "../waits/delivery_queue.ts";
 import type { Listeners } from "../waits/watched.ts";
 import type { ValueLimit } from "../attempt/json.ts";
 import type { BegunSteps } from "./begun.ts";
@@ -32,7 +33,7 @@ export interface Backoff {
 
 /** What steps need of the rest of their attempt. */
 export interface StepHost
-  extends ValueLimit, Pick<RunningParts, "graceMs" | "timeLeftMs" | "neighbours"> {
+  extends DeliveryHost, ValueLimit, Pick<RunningParts, "graceMs" | "timeLeftMs" | "neighbours"> {
   readonly checkpoints: {
     readonly batches: StoredBatches | undefined;
     readonly hasResumed: boolean;
@@ -46,6 +47,8 @@ export interface StepHost
   readonly after: (ms: number, run: () => void) => () => void;
   /** Ends the attempt, so that its job is held. */
   hold(error: ReplayMismatchError): void;
+  /** Reports this call of a step or wait, if the job is already suspended. */
+  noteLateCall(name: string): void;
   /** Tells whether a backoff is so short that the attempt waits for it in place. */
   isShort(delayMs: number): boolean;
   /** Says so if the attempt would time out before this step does. */

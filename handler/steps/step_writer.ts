@@ -110,7 +110,7 @@ export class StepWriter {
     await this.#deliveries.append(async (position) => {
       const times = host.begun.storing(scope);
       // The outcome of a wait may reach the journal first.
-      const isPlaced = (waits ?? this.#deliveries.onQuiet) !== undefined;
+      const isPlaced = waits !== undefined || this.#deliveries.hasWaits;
       await keep(name, result, turn, isPlaced ? { ...effects, position } : effects, times);
       if (failure === undefined) await host.stepCompleted(scope);
       stored();

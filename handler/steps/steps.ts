@@ -102,6 +102,7 @@ export class Steps {
     this.#parts = parts;
     this.#history = new StepHistory(kept, ended);
     this.deliveries = new DeliveryQueue(this.#history.length + ended.length, {
+      host: parts.host,
       resumeAt,
       nextTurn: parts.nextTurn,
     });
@@ -299,7 +300,7 @@ export class Steps {
     }
     const { deliveries, unwinding, scope: outer } = this;
     if (deliveries.isHalted || outer === undefined && !this.mayBegin) {
-      if (outer === undefined) deliveries.onLateCall?.(name);
+      if (outer === undefined) this.#parts.host.noteLateCall(name);
       return Watched.of(unwinding.unlessEnded(name));
     }
     if (outer === undefined) deliveries.used();

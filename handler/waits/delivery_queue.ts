@@ -29,6 +29,26 @@ interface Delivery {
   deliver: (() => void) | null;
 }
 
+/** What the waits of an attempt hear of its deliveries. */
+export interface DeliveryListener {
+  /** Before each delivery. */
+  onTurn(): void;
+  /** Before the first result that is new since the job's suspension. */
+  onResume(): void;
+  /** There is nothing to deliver. */
+  onQuiet(): void;
+}
+
+/** The queue's callbacks. They are its attempt's methods, so that a plain job pays for no closures. */
+export interface DeliveryHost {
+  /** Undefined until the attempt's first wait. */
+  readonly waitsListener: DeliveryListener | undefined;
+  /** Tells whether the running code is a step's. */
+  readonly isInStep: boolean;
+  /** The handler gets the result at this position. */
+  onGiven(position: number): void;
+}
+
 export class DeliveryQueue implements Watcher {
   /** The next new position. */
   length: number;
@@ -54,18 +74,7 @@ export class DeliveryQueue implements Watcher {
   signals: TakenSignals | undefined;
   /** Set while a report of waits is under way (handler.DQ2). */
   reporting: Promise<void> | undefined;
-  /** Called when there is nothing to deliver; set by the attempt's first wait. */
-  onQuiet: (() => void) | undefined;
-  /** Tells whether the running code is a step's; set likewise. */
-  isInStep: (() => boolean) | undefined;
-  /** Called before each delivery, likewise. */
-  onTurn: (() => void) | undefined;
-  /** Called before the first result that is new since the job's suspension, likewise. */
-  onResume: (() => void) | undefined;
-  /** Called with the position of each result that the handler gets. */
-  onGiven: ((position: number) => void) | undefined;
-  /** Called with the name of each further step or wait; set when the job is suspended. */
-  onLateCall: ((name: string) => void) | undefined;
+  readonly #host: DeliveryHost;
   /** Positions below this one are stored, and wait for requests to the node, as they did the first time. */
   readonly #replayedBelow: number;
   /** The delivery from which on the handler's code is new; undefined: it is. */
@@ -87,11 +96,13 @@ export class DeliveryQueue implements Watcher {
   /** `length`: of the stored history. `resumeAt`: as in `StoredWaits`. `nextTurn`: the simulator has its own. */
   constructor(
     length: number,
-    { resumeAt, nextTurn = setImmediate }: {
+    { host, resumeAt, nextTurn = setImmediate }: {
+      readonly host: DeliveryHost;
       readonly resumeAt: number | undefined;
       readonly nextTurn: ((run: () => void) => void) | undefined;
     },
   ) {
+    this.#host = host;
     this.nextTurn = nextTurn;
     this.length = this.#storedLength = length;
     this.#resumeAt = resumeAt;
@@ -101,6 +112,11 @@ export class DeliveryQueue implements Watcher {
   /** True while the handler repeats code that it ran before it was suspended. */
   get isReplaying(): boolean {
     return this.#resumeAt !== undefined;
+  }
+
+  /** The attempt has begun a wait. */
+  get hasWaits(): boolean {
+    return this.#host.waitsListener !== undefined;
   }
 
   /** True when nothing that `ctx` knows of will make the handler go on, except for waits. */
@@ -167,7 +183,7 @@ export class DeliveryQueue implements Watcher {
     this.#resumeAt = undefined;
     this.given++;
     this.noteReceived(delivery);
-    this.onGiven?.(delivery.position);
+    this.#host.onGiven(delivery.position);
   }
 
   /** Resolves when it is the turn of a step's error, after all results so far, with the position that it would have. */
@@ -185,9 +201,7 @@ export class DeliveryQueue implements Watcher {
     const answer = send();
     const done = () => {
       this.#requests--;
-      if (this.#queue.length + this.#whenReplayed.length > 0 || this.onQuiet !== undefined) {
-        this.schedule();
-      }
+      if (this.#queue.length + this.#whenReplayed.length > 0 || this.hasWaits) this.schedule();
     };
     this.#requests++;
     answer.then(done, done);
@@ -209,8 +223,8 @@ export class DeliveryQueue implements Watcher {
   }
 
   listened(listeners: Listeners): void {
-    if (this.onQuiet === undefined) return;
-    listeners.isInStep ||= this.isInStep?.() === true;
+    if (!this.hasWaits) return;
+    listeners.isInStep ||= this.#host.isInStep;
     this.schedule();
   }
 
@@ -232,7 +246,7 @@ export class DeliveryQueue implements Watcher {
 
   /** A step that nothing can race with needs no turn of its own. */
   #isAlone(queued: number): boolean {
-    return this.working === 1 && this.#queue.length === queued && this.onQuiet === undefined &&
+    return this.working === 1 && this.#queue.length === queued && !this.hasWaits &&
       !this.#isScheduled && this.#whenEmpty.length === 0;
   }
 
@@ -250,11 +264,12 @@ export class DeliveryQueue implements Watcher {
 
   #deliverNext(): void {
     if (this.isHalted) return;
-    this.onTurn?.();
+    const waits = this.#host.waitsListener;
+    waits?.onTurn();
     const next = this.#queue[0];
     if (next === undefined) {
       if (this.#requests === 0) this.#whenReplayed.splice(0).forEach((resolve) => resolve());
-      if (this.#whenEmpty.length === 0) return this.onQuiet?.();
+      if (this.#whenEmpty.length === 0) return waits?.onQuiet();
       return this.#whenEmpty.splice(0).forEach((resolve) => resolve());
     }
     const { position, deliver } = next;
@@ -266,11 +281,11 @@ export class DeliveryQueue implements Watcher {
     }
     if (position >= (this.#resumeAt ?? Infinity) - 0.5) {
       this.#resumeAt = undefined;
-      this.onResume?.();
+      waits?.onResume();
     }
     this.given++;
     this.noteReceived(next);
-    this.onGiven?.(position);
+    this.#host.onGiven(position);
     deliver();
     this.schedule();
   }

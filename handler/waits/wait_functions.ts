@@ -37,6 +37,7 @@ import { Date, JSON, Promise } from "../attempt/primordials.ts";
 import { withKey, withoutKey } from "../../actors/job/attempt/keys.ts";
 import { undoOf } from "../steps/options.ts";
 import type { Backoff } from "../steps/parts.ts";
+import type { DeliveryListener } from "./delivery_queue.ts";
 import { storedError, WaitRefusedError } from "./errors.ts";
 import { fanOutOf, keptLimitWarning, sendItems } from "./fan_out.ts";
 import { formerText } from "./former_text.ts";
@@ -59,6 +60,10 @@ export class WaitFunctions {
     this.#parts = parts;
     this.#waits = new Waits(stored, parts);
     this.#emptyBelow = stored?.emptyBelow;
+  }
+
+  get listener(): DeliveryListener {
+    return this.#waits;
   }
 
   /** See {@link Waits.returned}. */

@@ -40,7 +40,7 @@ import { type SignalWait, TakenSignals } from "./taken_signals.ts";
 import { CallTurns } from "./call_turns.ts";
 import { LostRaces, type Racer } from "./lost_races.ts";
 import { keylessMarkOf, unheardMarkOf, withoutKey } from "../../actors/job/attempt/keys.ts";
-import type { DeliveryQueue } from "./delivery_queue.ts";
+import type { DeliveryListener, DeliveryQueue } from "./delivery_queue.ts";
 import { Listeners, never, Watched } from "./watched.ts";
 
 export interface WaitParts {
@@ -49,6 +49,8 @@ export interface WaitParts {
   readonly guard: ReplayGuard;
   /** Ends the attempt, so that its job is held. */
   readonly hold: (error: ReplayMismatchError) => void;
+  /** See `StepHost`. */
+  readonly noteLateCall: (name: string) => void;
   readonly warn: Warn;
   readonly log: (...parts: readonly unknown[]) => void;
   readonly signal: () => AbortSignal;
@@ -101,7 +103,7 @@ interface PendingWait {
 
 type PlacedOutcome = StoredWaits["ended"][number];
 
-export class Waits {
+export class Waits implements DeliveryListener {
   readonly #parts: WaitParts;
   readonly #ended = new Map<string, PlacedOutcome>();
   /** The checks of the waits that earlier attempts have left open. */
@@ -129,10 +131,6 @@ export class Waits {
     for (const { id, check } of stored?.open ?? []) this.#open.set(id, check);
     this.#known = stored?.ended.length ?? 0;
     this.#signals = stored?.signals ?? 0;
-    parts.deliveries.onQuiet = () => this.#decide();
-    parts.deliveries.isInStep = () => parts.steps.current !== undefined;
-    parts.deliveries.onTurn = () => this.#finished ?? this.#races?.reacted();
-    parts.deliveries.onResume = () => this.#races?.resumes();
   }
 
   use<Value>(call: WaitCall<Value>): Promise<Value> {
@@ -145,7 +143,7 @@ export class Waits {
 
   #begin<Value>(call: WaitCall<Value>, listeners: Listeners): Promise<Value> {
     const { deliveries, guard, hold } = this.#parts;
-    deliveries.onLateCall?.(withoutKey(call.name));
+    this.#parts.noteLateCall(withoutKey(call.name));
     if (deliveries.isHalted || deliveries.isClosed) return never();
     const { kind, name, check, backoff, takesKeyless = false } = call;
     const key = backoff === undefined
@@ -326,8 +324,16 @@ export class Waits {
     return this.#parts.fate() ?? (aborted ? failureOf(reason) : undefined);
   }
 
+  onTurn(): void {
+    if (this.#finished === undefined) this.#races?.reacted();
+  }
+
+  onResume(): void {
+    this.#races?.resumes();
+  }
+
   /** Everything that has come is delivered: suspends the job, reports to the node, or lets the handler work. */
-  #decide(): void {
+  onQuiet(): void {
     const { deliveries, steps } = this.#parts;
     if (deliveries.reporting !== undefined || this.#isGuarded && !deliveries.isClosed) return;
     if (deliveries.isReplaying) this.#races?.resumes();

@@ -23,6 +23,7 @@ import { MemoryStore } from "../../runtime/store/memory.ts";
 import type { NodeSystem } from "../../runtime/system/node_system.ts";
 import type { Log } from "../../runtime/telemetry/log.ts";
 import { VERSION } from "../../runtime/version.ts";
+import type { Repairs } from "../../actors/feature.ts";
 import { assemble, gatewayOptionsOf } from "../assembly.ts";
 import { joinOlderPlaces, readOlderPlaces } from "../older_jobs.ts";
 import { useHandlers } from "../executor/handlers.ts";
@@ -116,6 +117,7 @@ export function makeWorld({ handlers, config: given, startMs, ...parts }: TestPa
     boot: parts.boot ?? BOOT,
     hasOwnStore: true,
     failsOnMismatch: !parts.holdsJobs,
+    repairs: (): Repairs => repairs,
   });
   const { system, slots, attempts, alerts, submissions, declarations } = node;
   const executor = new TestExecutor({
@@ -137,7 +139,7 @@ export function makeWorld({ handlers, config: given, startMs, ...parts }: TestPa
     streamReads++;
     read.catch(() => {}).finally(() => streamReads--);
   };
-  const { services } = servicesOf({ ...node, executor, onStreamRefresh });
+  const { services, repairs } = servicesOf({ ...node, executor, onStreamRefresh });
   const gateway = createGateway(
     { ...services, node: nodeService(config, { system, slots, executor }) },
     { ...gatewayOptionsOf(node), pages: false },

@@ -16,7 +16,7 @@ import type { JobAmendment, JobChanges } from "../../actors/job/spec.ts";
 import { type JobStateName, LOG_STREAM } from "../../actors/job/state.ts";
 import { isChildId } from "../../actors/job/submitting/child_ids.ts";
 import { earlyRetry } from "../../actors/job/commands/early_retry.ts";
-import type { FlowDriverOptions } from "../../actors/flow/flow_driver.ts";
+import type { Repairs } from "../../actors/feature.ts";
 import { ownJob } from "../../actors/job/ownership.ts";
 import { decodeQueue, draftOfQueue, QUEUE_KIND, queueId } from "../../actors/queue/behaviour.ts";
 import {
@@ -122,10 +122,6 @@ export interface JobServiceDeps extends SubmissionDeps {
   readonly waitCauses: Pick<WaitCauses, "here" | "elsewhere">;
   /** Says why handlers are missing, as it is when this is called. */
   readonly missing: () => NonNullable<RecordContext["explainMissingHandler"]>;
-  /** Gets the function that finishes stored follow-ups (job.FU1). */
-  readonly followUpWith: (finish: (followUp: FollowUp) => Promise<void>) => void;
-  /** Takes what a flow asks before it retries one of its jobs. */
-  readonly repairForFlowsWith: (repair: FlowDriverOptions["repair"]) => void;
   /** Hears of submissions that begin now, and returns what hears of each one's result. Neither may throw. */
   readonly submitting?: (() => (result: SubmitOutcome | Error) => void) | undefined;
   /** Hears of each read of a job that the readers of its stream wait for. */
@@ -133,11 +129,12 @@ export interface JobServiceDeps extends SubmissionDeps {
 }
 
 /** The node's job service. It holds no resources: nothing to close. */
-export function createJobService(deps: JobServiceDeps): JobService {
+export function createJobService(deps: JobServiceDeps): JobService & { readonly repairs: Repairs } {
   return new Jobs(deps);
 }
 
 class Jobs implements JobService {
+  readonly repairs: Repairs;
   readonly #deps: JobServiceDeps;
   readonly #system: ActorSystem;
   readonly #reader: JobReader;
@@ -158,9 +155,11 @@ class Jobs implements JobService {
       clock,
       retry: ({ id, job }, terms) => this.#retry(id, terms, orderOf(job)),
     });
-    deps.followUpWith((followUp) => this.#goingOn.finish(followUp));
     const goingOn = this.#goingOn;
-    deps.repairForFlowsWith((id, retry) => repairForFlow({ system, clock, goingOn }, id, retry));
+    this.repairs = {
+      followUp: (followUp) => goingOn.finish(followUp),
+      repairForFlow: (id, retry) => repairForFlow({ system, clock, goingOn }, id, retry),
+    };
   }
 
   get feed() {

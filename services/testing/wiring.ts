@@ -22,8 +22,6 @@ export const PLAIN_SUBMISSIONS = {
 export const PLAIN_JOBS = {
   ...PLAIN_SUBMISSIONS,
   declaredRetry: () => undefined,
-  followUpWith: () => {},
-  repairForFlowsWith: () => {},
   missing: () => () => null,
   versions: OPEN_GATE,
   waitCauses: { here: () => ({ kind: "slot" }), elsewhere: () => Promise.resolve(new Map()) },

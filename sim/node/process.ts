@@ -172,7 +172,7 @@ export class SimProcess {
     });
     this.system = host.system;
     cluster?.join(this.system);
-    const { dispatcher, attempts, workers, permits, features } = hostActors({
+    const { dispatcher, attempts, workers, permits } = hostActors({
       ...plainAttemptOptions(clock),
       host,
       claimant,
@@ -189,6 +189,11 @@ export class SimProcess {
       },
       beginTrace: undefined,
       currentJobOf: (job) => job,
+      // This process has no job service. `--repairs` runs whole nodes.
+      repairs: () => ({
+        followUp: () => Promise.reject(new Error("this process has no job service")),
+        repairForFlow: () => Promise.resolve("left"),
+      }),
       failsOnMismatch: false,
       report: () => [],
       pauses: new NamedPauses(),
@@ -212,8 +217,6 @@ export class SimProcess {
         return mutation?.signal?.(this.#signal) ?? this.#signal;
       },
     });
-    // This process has no job service, which repairs fan-outs. `--repairs` runs whole nodes.
-    features.flows.repairWith(() => Promise.resolve("left"));
     this.#permits = permits;
     this.#dispatcher = dispatcher;
     this.#attempts = attempts;

@@ -6,6 +6,7 @@
 import { loadConfig } from "../../config/load.ts";
 import { createGateway, type Gateway } from "../../gateway/gateway.ts";
 import type { AnyJob } from "../../handler/define.ts";
+import type { Repairs } from "../../actors/feature.ts";
 import { assemble, type Assembly, gatewayOptionsOf } from "../../node/assembly.ts";
 import type { NodeCluster } from "../../node/cluster.ts";
 import { useHandlers } from "../../node/executor/handlers.ts";
@@ -82,6 +83,7 @@ export class WholeNode {
       shards: SHARDS,
       boot: claimant.boot,
       hasOwnStore: member === null,
+      repairs: (): Repairs => built.repairs,
       afterInput: (act) => clock.after(0, act),
       // The rest of that class opens and closes real sockets.
       cluster: member === null ? undefined : {
@@ -104,8 +106,9 @@ export class WholeNode {
     node.dispatcher.here.join(executor);
     useHandlers(executor.handlers(), node);
     const parts = { ...node, executor };
+    const built = servicesOf(parts);
     const services = {
-      ...servicesOf(parts).services,
+      ...built.services,
       node: nodeServiceOf(parts, { url: `http://${claimant.node}`, options: { config, log } }),
     };
     void this.#start(() => createGateway(services, { ...gatewayOptionsOf(node), pages: false }));
