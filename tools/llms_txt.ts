@@ -21,13 +21,22 @@ const INTRODUCTION = `# Orrery
 
 These pages describe the installed version, and their paths are relative to this file. The packages named \`orrery\` on npm and PyPI are other projects, so don't install those or rely on what you know of them. Begin with a guide: its reference has all options, defaults and limits.`;
 
+const LIST = new Intl.ListFormat("en-GB");
+
+/** A sentence that names them, or "" if the page has none. */
+function sectionsOf(page: string): string {
+  const names = headingsOf(page).map((heading) => `"${heading}"`);
+  if (names.length === 0) return "";
+  return `Its ${names.length === 1 ? "section is" : "sections are"} ${LIST.format(names)}.`;
+}
+
 export function llmsTxt(pages: Pages): string {
   const manuals = manualsOf(pages);
   const lineOf = (path: string) => {
     const page = pages.get(path) ?? "";
     // A reference begins by pointing to its guide, so its headings say more.
     const sentence = path.includes("/reference/") ? "" : firstSentenceOf(page);
-    const notes = sentence || headingsOf(page).join("; ");
+    const notes = sentence || sectionsOf(page);
     return `- [${titleOf(page)}](${path})${notes && `: ${notes}`}`;
   };
   const section = (heading: string, paths: readonly string[]) =>

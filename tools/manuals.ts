@@ -111,11 +111,11 @@ export function titleOf(page: string): string {
   return plainText(/^# (.+)$/m.exec(page)?.[1] ?? "");
 }
 
-/** Of the paragraph that follows the title, or "" if there is none. */
+/** Of the paragraph that follows the title, or "" if there is none, or if it only leads to an example. */
 export function firstSentenceOf(page: string): string {
   const paragraph = /^# .+\n\n((?![#|!<]|- |```| {4})[^]+?)(\n\n|$)/.exec(page)?.[1] ?? "";
   const sentence = /^[^]+?([.?!](?=\**\s[^a-z])|$)/.exec(paragraph)?.[0] ?? "";
-  return plainText(sentence).replace(/:$/, ".");
+  return /[.?!]$/.test(sentence) ? plainText(sentence) : "";
 }
 
 export function headingsOf(page: string): string[] {

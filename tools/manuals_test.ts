@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { JOB_STATES } from "../actors/job/state.ts";
 import { llmsTxt } from "./llms_txt.ts";
+import { readPages } from "./manual_links.ts";
 import { contentsOf, firstSentenceOf, manualsOf, SERVER } from "./manuals.ts";
 
 const PAGES = new Map(Object.entries({
@@ -22,7 +24,7 @@ See also [Go](go/README.md).
   "docs/reference/retries.md":
     "# Retries reference\n\n[The guide](../retries.md) has examples.\n\n## Fields\n\n## Delays\n",
   "docs/go/README.md": "# For Go\n\n- [Workflows](workflows.md)\n- [Retries](../retries.md)\n",
-  "docs/go/workflows.md": "# Go workflows\n\nStart one like this:\n\n```go\n```\n",
+  "docs/go/workflows.md": "# Go workflows\n\nStart one with:\n\n```go\n```\n\n## Steps\n",
   "docs/upgrades.md":
     "# Upgrades\n\nSee [retries](retries.md) and [the platforms](reference/platforms.md).\n",
   "docs/reference/platforms.md": "# Platforms\n",
@@ -51,7 +53,7 @@ Deno.test("a first sentence doesn't end within a name or a number", () => {
   assert.equal(firstSentenceOf("# Title\n\n## Fields\n\nAll are optional.\n"), "");
 });
 
-Deno.test("llms.txt lists each page once, with its first sentence, or a reference with its headings", () => {
+Deno.test("llms.txt lists each page once, with its first sentence if that is whole, or else with its sections", () => {
   const text = llmsTxt(PAGES);
   assert.match(text, /^# Orrery\n\n> /);
   assert.ok(
@@ -62,7 +64,7 @@ Deno.test("llms.txt lists each page once, with its first sentence, or a referenc
 
 ## Reference
 
-- [Retries reference](docs/reference/retries.md): Fields; Delays
+- [Retries reference](docs/reference/retries.md): Its sections are "Fields" and "Delays".
 `),
     text,
   );
@@ -71,11 +73,23 @@ Deno.test("llms.txt lists each page once, with its first sentence, or a referenc
 ## Go
 
 - [For Go](docs/go/README.md)
-- [Go workflows](docs/go/workflows.md): Start one like this.
+- [Go workflows](docs/go/workflows.md): Its section is "Steps".
 `),
     text,
   );
   assert.match(text, /\n## Optional\n\n- \[Upgrades\]\(docs\/upgrades\.md\)/);
+});
+
+Deno.test("llms.txt describes every page of the manual in a whole sentence", () => {
+  const pages = readPages(fileURLToPath(new URL("..", import.meta.url)));
+  const wordsOf = (text: string) => text.replaceAll(/\]\([^)]*\)|[^\w.?!]/g, "");
+  const broken = [...llmsTxt(pages).matchAll(/^- \[.+?\]\((\S+?)\)(?:: (.*))?$/gm)]
+    .filter(([, path = "", description = ""]) =>
+      !/[.?!]$/.test(description) ||
+      !(description.startsWith("Its section") ||
+        wordsOf(pages.get(path)!).includes(wordsOf(description)))
+    ).map(([line]) => line);
+  assert.deepEqual(broken, []);
 });
 
 Deno.test("the guide to job states and its picture have exactly the states of a job", () => {
