@@ -20,7 +20,31 @@ const charge = moduleUrl(`export default {
 await testing.import("charge.mjs", { imports: { "../handlers/charge.mjs": charge } });
 await testing.import("welcome({ mailer })");
 await testing.import("signUp");
+await testing.import("checkOut");
 testing.assertAllUsed();
+
+Deno.test("steps don't share attempts, but failures outside of steps add up, as docs/steps.md says", async () => {
+  const tries = new Map<string, number>();
+  const failFirst = (times: number, name: string) => {
+    tries.set(name, (tries.get(name) ?? 0) + 1);
+    if (tries.get(name)! <= times) throw new Error("not now");
+  };
+  const handler: JobDefinition<{ inside: number; outside: number }> = {
+    name: "flaky",
+    async run(ctx, { inside, outside }) {
+      for (const key of [1, 2, 3]) {
+        await ctx.step("work", () => failFirst(inside, `${ctx.jobId} in ${key}`), { key });
+        failFirst(outside, `${ctx.jobId} after ${key}`);
+      }
+    },
+  };
+  const { client } = createTestNode({ handlers: [handler] });
+  const states = [];
+  for (const [inside, outside] of [[2, 0], [3, 0], [0, 1]] as const) {
+    states.push((await (await client.submit(handler, { inside, outside })).ended()).state);
+  }
+  assert.deepEqual(states, ["completed", "failed", "failed"]);
+});
 
 Deno.test("the example of docs/strict.md works", async () => {
   const mailed: unknown[] = [];
