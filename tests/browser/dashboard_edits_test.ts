@@ -115,6 +115,7 @@ async function backfillsInZone(user: User): Promise<void> {
   assert.equal(await user.field("From").inputValue(), "2024-01-01T09:00");
   await user.fill({ To: "2024-01-01T10:00" });
   await user.page.keyboard.press("Enter");
+  await user.press("Create the job");
   await user.sees("Created 1 job");
   assert.equal((await user.stored("/job/past@2024-01-01T08:00:00Z"))["name"], "echo");
 }

@@ -46,6 +46,7 @@ browserTest("the dashboard offers the next step", async (test, browser) => {
     "state: takes the name of every tab": takesEveryTab,
     "the list of jobs shows enough of an error to tell it from others": showsErrors,
     "a queue that only the API has limited is reset": resetsQueue,
+    "Backfill says how many jobs it creates before it does": countsBackfill,
     "a schedule's ledger has pages": pagesLedger,
     "a text doesn't look like a number": quotesText,
     "a question about cancelling has one button that cancels": namesBothAnswers,
@@ -198,6 +199,23 @@ async function resetsQueue({ page, url, client }: Visit): Promise<void> {
 async function pausedSchedule({ client }: Visit, id: string): Promise<void> {
   await send(client, `PUT /schedule/${id}`, { cron: "0 12 1 * *", job: { name: "echo" } });
   await send(client, `POST /schedule/${id}/pause`, {});
+}
+
+async function countsBackfill(visit: Visit): Promise<void> {
+  const { page, url, client } = visit;
+  await pausedSchedule(visit, "monthly");
+  const may = { from: "2020-05-01T00:00:00Z", to: "2020-05-02T00:00:00Z" };
+  await send(client, "POST /schedule/monthly/backfill", may);
+  await page.goto(`${url}/#/schedules/monthly`);
+  await click(page, "Backfill…");
+  await page.getByRole("dialog").getByLabel("From").fill("2019-12-15T00:00");
+  await page.getByRole("dialog").getByLabel("To", { exact: true }).fill("2020-12-15T00:00");
+  await page.getByRole("dialog").locator(".primary").click();
+  await page.getByRole("heading", { name: "Create 11 jobs?" }).waitFor();
+  assert.equal((await client.list("scheduleId=monthly")).length, 1);
+  await click(page, "Create the jobs");
+  await page.getByText("Created 11 jobs").waitFor();
+  assert.equal((await client.list("scheduleId=monthly")).length, 12);
 }
 
 async function pagesLedger(visit: Visit): Promise<void> {
