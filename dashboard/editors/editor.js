@@ -4,9 +4,10 @@
  * An editor in which something was typed is kept while one looks at other pages, until it is sent or cancelled.
  * @module
  */
+import { part } from "../api.js";
 import { jsonField } from "../forms/fields.js";
 import { form, readFields, sender, showRefusal, writeFields } from "../forms/form.js";
-import { button, crumb, el, empty, failure, loading, show, toast } from "../parts/dom.js";
+import { button, crumb, el, empty, failure, link, loading, show, toast } from "../parts/dom.js";
 import { settings } from "../settings.js";
 
 /** @import { FormValue } from "../forms/form.js" */
@@ -181,4 +182,17 @@ export function section(title, ...fields) {
 /** A text that nobody else has; `randomUUID` is missing on pages that came unencrypted. */
 export function randomKey() {
   return crypto.getRandomValues(new BigUint64Array(1))[0].toString(36);
+}
+
+/**
+ * For `catch`: a refusal that names a thing that exists links to it.
+ * @param {"job" | "flow"} thing
+ * @returns {(error: import("../api.js").ApiError) => never}
+ */
+export function linkingTo(thing) {
+  return (error) => {
+    const { id } = error;
+    const next = id && el("p", {}, link(`/${thing}s/${part(id)}`, `Open the ${thing} that exists`));
+    throw Object.assign(error, { next });
+  };
 }

@@ -8,7 +8,7 @@ import { groupField, repeatedField } from "../forms/groups.js";
 import { jobFields, loadNames } from "../forms/job_fields.js";
 import { card, el, empty, findAll, mustFind, show } from "../parts/dom.js";
 import { graph, legend, WAYS } from "../parts/flow_graph.js";
-import { editorPage, section } from "./editor.js";
+import { editorPage, linkingTo, section } from "./editor.js";
 
 /** @import * as api from "../api_types.ts" */
 /** @import { FieldEvent } from "../parts/dom.js" */
@@ -26,7 +26,7 @@ export function newFlowPage(page) {
     confirm: "Start the flow",
     /** @param {api.FlowRequest} body */
     async submit(body) {
-      const { id, warnings } = await post("/flow", body);
+      const { id, warnings } = await post("/flow", body).catch(linkingTo("flow"));
       return { path: `/flows/${part(id)}`, said: "Started", warnings };
     },
   }));

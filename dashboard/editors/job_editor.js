@@ -8,8 +8,9 @@ import { bind, readFields } from "../forms/form.js";
 import { jobFields, loadNames } from "../forms/job_fields.js";
 import { card, el, mustFind, show } from "../parts/dom.js";
 import { hasList } from "../parts/list_payload.js";
-import { editorPage, section } from "./editor.js";
+import { editorPage, linkingTo, section } from "./editor.js";
 import { copyOf, losesExpiry } from "./job_copy.js";
+import { randomKey } from "../unanswered.js";
 import { code } from "../browse/code.js";
 
 /** @import * as api from "../api_types.ts" */
@@ -17,6 +18,8 @@ import { code } from "../browse/code.js";
 /** @param {import("../app.js").Page} page */
 export function newJobPage(page) {
   const { from, name, queue } = page.query;
+  // Without an id, a repetition after a lost answer would create a second one.
+  const scheduleId = randomKey();
   editorPage(page, { title: "New job", back: ["/jobs", "Jobs"] }, async () => {
     const original = from === undefined ? null : await get(`/job/${part(from)}`);
     return {
@@ -42,7 +45,10 @@ export function newJobPage(page) {
       confirm: "Submit the job",
       /** @param {api.JobRequest} body */
       async submit(body) {
-        const { id, warnings } = await post("/job", body);
+        const { id, warnings } = await post(
+          "/job",
+          body.schedule ? { id: scheduleId, ...body } : body,
+        ).catch(linkingTo("job"));
         return {
           path: `/${body.schedule ? "schedules" : "jobs"}/${part(id)}`,
           said: "Submitted",

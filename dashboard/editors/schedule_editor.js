@@ -22,6 +22,7 @@ import { jobFields, loadNames } from "../forms/job_fields.js";
 import { nameField } from "../forms/name_field.js";
 import { field, link, select } from "../parts/dom.js";
 import { LOCAL_ZONE } from "../parts/format.js";
+import { randomKey } from "../unanswered.js";
 import { editorPage, section } from "./editor.js";
 import { firesPreview } from "./fires.js";
 import { flowJobsField } from "./flow_editor.js";
@@ -75,8 +76,13 @@ const POLICIES = {
 /** @param {import("../app.js").Page} page */
 export function newSchedulePage(page) {
   const { from, name } = page.query;
+  // Without an id, a repetition after a lost answer would create a second one.
+  const madeId = randomKey();
   editorPage(page, { title: "New schedule", back: ["/schedules", "Schedules"] }, async () => ({
-    ...await scheduleForm(undefined, (body) => post("/schedule", { id: body.job?.name, ...body })),
+    ...await scheduleForm(
+      undefined,
+      (body) => post("/schedule", { id: body.job?.name ?? madeId, ...body }),
+    ),
     value: from === undefined
       ? { cron: "0 2 * * *", timezone: LOCAL_ZONE, job: { name } }
       : await requestOf(from),

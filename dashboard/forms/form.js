@@ -8,7 +8,7 @@
 import { ApiError } from "../api.js";
 import { forPage } from "../parts/advice.js";
 import { firstChars } from "../parts/cut.js";
-import { modal } from "../parts/dialogs.js";
+import { ask, modal } from "../parts/dialogs.js";
 import { button, el, find, findAll, mustFind, show, toast } from "../parts/dom.js";
 import { changesOf, isSame, merge } from "./edits.js";
 
@@ -264,7 +264,7 @@ function clearRefusal(root) {
 /**
  * Puts each message of `error` beside its field, and the rest above the form's buttons.
  * @param {Element} root made by {@link form}
- * @param {Error & {fields?: api.Problem["errors"]}} error
+ * @param {Error & {fields?: api.Problem["errors"], next?: Child}} error `next` leads on from it
  */
 export function showRefusal(root, error) {
   clearRefusal(root);
@@ -282,7 +282,7 @@ export function showRefusal(root, error) {
     control.setAttribute("aria-errormessage", id);
     unfold(control);
   }
-  show(mustFind(".refusal", root), rest.map((text) => el("p", {}, forPage(text))));
+  show(mustFind(".refusal", root), rest.map((text) => el("p", {}, forPage(text))), error.next);
   find("[aria-invalid]", root)?.focus();
 }
 
@@ -317,4 +317,14 @@ export function formDialog(title, { text, fields, confirm, ...sending }) {
   dialog.classList.add("roomy");
   dialog.addEventListener("close", () => resolve(null));
   return promise;
+}
+
+/**
+ * For a `submit` that would drop or lock something: asks first, and throws if the user declines, so the form stays.
+ * @param {string} title
+ * @param {{text: string, confirm: string}} question
+ */
+export async function askFirst(title, question) {
+  const agreed = await ask(title, { ...question, kind: "danger" });
+  if (agreed === null) throw new Error("Nothing was changed.");
 }

@@ -58,7 +58,7 @@ function draw(body, { nodes, shards, load }) {
   const alive = nodes.filter(({ state }) => state === "alive").length;
   const told = el("span", {}, `${count(alive)} of ${count(nodes.length)} alive`);
   const rows = nodes.map((node) =>
-    nodeRow(node, { colour: colourOf(nodes)(node.excluded ? null : node.id), load })
+    nodeRow(node, { colour: colourOf(nodes)(node.excluded ? null : node.id), nodes, load })
   );
   const ringCard = card("Ring", { aside: note }, el("div", { class: "ring" }, ring(shards, nodes)));
   const nodesCard = card("Nodes", { aside: told }, table("Nodes", NODE_COLUMNS, rows));
@@ -69,17 +69,35 @@ function draw(body, { nodes, shards, load }) {
 }
 
 /**
+ * What draining the node means, with the others that are there now.
  * @param {api.Cluster["nodes"][number]} node
- * @param {{colour: string, load: () => unknown}} options
+ * @param {api.Cluster["nodes"]} nodes
  */
-function nodeRow(node, { colour, load }) {
+function drainText({ id, roles }, nodes) {
+  const others = nodes.filter((one) => one.id !== id && one.state === "alive" && !one.excluded);
+  /** @param {"worker" | "gateway"} role */
+  const isLast = (role) => roles.includes(role) && !others.some((one) => one.roles.includes(role));
+  return [
+    isLast("worker")
+      ? "The node finishes its running jobs and stops. No other node can take its shards, so no job runs after that."
+      : "The node finishes its running jobs, hands its shards to other nodes and stops.",
+    isLast("gateway") &&
+    "No other node serves the API, so no job can be submitted, and this dashboard stops too.",
+    "To undo this, you must start it again.",
+  ].filter(Boolean).join(" ");
+}
+
+/**
+ * @param {api.Cluster["nodes"][number]} node
+ * @param {{colour: string, nodes: api.Cluster["nodes"], load: () => unknown}} options
+ */
+function nodeRow(node, { colour, nodes, load }) {
   const { running, slots } = node.load;
   const bar = el("i", {});
   bar.style.width = `${slots === 0 ? 0 : Math.min(100, running / slots * 100)}%`;
   const drain = async () => {
     const agreed = await ask(`Drain ${node.id}?`, {
-      text: "The node finishes its running jobs, hands its shards to other nodes and stops. To " +
-        "undo this, you must start it again.",
+      text: drainText(node, nodes),
       confirm: "Drain the node",
       kind: "danger",
     });

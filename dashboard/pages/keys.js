@@ -5,9 +5,10 @@
  * @module
  */
 import { call, get, part, post, signIn } from "../api.js";
+import { clockOffsetMs } from "../clock_offset.js";
 import { stillThere } from "../forms/edits.js";
 import { listField, textField } from "../forms/fields.js";
-import { bind, formDialog } from "../forms/form.js";
+import { askFirst, bind, formDialog } from "../forms/form.js";
 import { ask } from "../parts/dialogs.js";
 import {
   act,
@@ -26,6 +27,7 @@ import {
   toast,
 } from "../parts/dom.js";
 import { count, moment, span } from "../parts/format.js";
+import { canCreateKeys, keyLosses } from "../parts/key_losses.js";
 import { settings } from "../settings.js";
 
 /** @import * as api from "../api_types.ts" */
@@ -43,6 +45,10 @@ const SCOPES = [
   ["alerts", "only alerts"],
   ["work", "run jobs as a worker"],
 ];
+const SECRET_LOST = " If the key exists then, revoke it: its secret can't be shown again.";
+const FIRST_SECRET_LOST = " If the node then asks for a key, stop it, and add one with " +
+  "orrery prepare-store --add-key NAME.";
+const FULL_SCOPES = SCOPES.map(([name]) => name).filter((name) => name !== "observe");
 const COLUMNS = [
   { label: "Key", kind: "lead" },
   { label: "Source", kind: "bare" },
@@ -76,7 +82,7 @@ export function keysPage(page) {
             "every request needs one.",
         )
         : empty("No keys yet", "People use single sign-on; programs need API keys.");
-      const rows = keys.map((key) => row(key, { keys, load }));
+      const rows = keys.map((key) => row(key, load));
       refresh(list, keys.length === 0 ? nobody : table("API keys", COLUMNS, rows));
     } catch (error) {
       if (!page.signal.aborted) show(list, failure(error, load));
@@ -92,15 +98,15 @@ export function keysPage(page) {
 
 /**
  * @param {api.Key} key
- * @param {{keys: readonly api.Key[], load: () => unknown}} options
+ * @param {() => unknown} load
  */
-function row(key, { keys, load }) {
+function row(key, load) {
   const { name, source, scopes, namespaces, expires, lastUsedAt } = key;
   /** @param {readonly string[]} texts */
   const tags = (texts) => texts.map((text) => el("span", { class: "tag" }, text));
   const changes = [
     button("Change…", () => change(key, load), { "aria-label": `Change ${name}` }),
-    button("Revoke…", () => revoke(key, { keys, load }), {
+    button("Revoke…", () => revoke(key, load), {
       kind: "danger",
       "aria-label": `Revoke ${name}`,
     }),
@@ -193,14 +199,43 @@ function grantOf({ scopes, namespaces, handlers, expires }) {
   return { scopes, namespaces, handlers, expires };
 }
 
+function serverMs() {
+  return Date.now() - clockOffsetMs();
+}
+
+/** @param {string} name */
+function keyPath(name) {
+  // URLs drop "." and "..".
+  return /** @type {const} */ (`/key/${part(name.replace(/^\.\.?$/, "~$&"))}`);
+}
+
+/**
+ * What it means if the key `name` gets `changes`; null: if it is revoked.
+ * @param {string} name
+ * @param {Partial<Grant> | null} changes
+ */
+async function foresee(name, changes) {
+  const [{ keys: before }, caller] = await Promise.all([get("/keys"), settings()]);
+  const nowMs = serverMs();
+  const after = before.flatMap((key) =>
+    key.name !== name ? key : changes ? { ...key, ...changes } : []
+  );
+  return {
+    losses: keyLosses({ before, after, nowMs }),
+    isOwn: caller?.key.name === name,
+    /** The names of those that can create keys afterwards. */
+    admins: after.filter((key) => canCreateKeys(key, nowMs)).map((key) => key.name),
+  };
+}
+
 /** @param {() => unknown} load */
 async function create(load) {
   const isFirst = await isOpen();
   /** @type {Grant["scopes"]} */
-  const scopes = isFirst ? ["read", "write", "admin"] : ["read", "write"];
+  const scopes = isFirst ? FULL_SCOPES : ["read", "write"];
   const made = await formDialog(isFirst ? "The first key" : "New key", {
     text: isFirst
-      ? "After this, every request needs a key. You will use this key to create all others."
+      ? "After this, every request needs a key. You will use this key to create all others, and it can only give them scopes that it has."
       : "",
     fields: [
       textField("Name", "name", { required: true, maxlength: 100, placeholder: "ci" }),
@@ -208,7 +243,23 @@ async function create(load) {
     ],
     value: { scopes },
     confirm: "Create the key",
-    submit: (body) => post("/key", body),
+    async submit(body) {
+      const nowMs = serverMs();
+      // The node refuses a first key that can create none.
+      const losses = isFirst && canCreateKeys(body, nowMs)
+        ? keyLosses({ before: [{ scopes }], after: [body], nowMs })
+        : [];
+      if (losses.length > 0) {
+        await askFirst("Limit the first key?", {
+          text: losses.join(" "),
+          confirm: "Create it anyway",
+        });
+      }
+      return await post("/key", body).catch((error) => {
+        if (error.status === 0) error.message += isFirst ? FIRST_SECRET_LOST : SECRET_LOST;
+        throw error;
+      });
+    },
   });
   if (made === null) return;
   const { name, key } = made;
@@ -236,7 +287,17 @@ async function change(key, load) {
     value: grantOf(key),
     current: async () => grantOf(stillThere(name, (await get("/keys")).keys)),
     confirm: "Change",
-    submit: (_, body) => call("PUT", `/key/${part(name)}`, { body }),
+    async submit(_, body) {
+      const { losses, isOwn, admins } = await foresee(name, body);
+      if (isOwn && !admins.includes(name)) {
+        losses.unshift("You are signed in with it, and could no longer change keys with it.");
+      }
+      const isRefused = isOwn && admins.length === 0;
+      if (losses.length > 0 && !isRefused) {
+        await askFirst(`Limit ${name}?`, { text: losses.join(" "), confirm: "Change it anyway" });
+      }
+      return await call("PUT", keyPath(name), { body });
+    },
   });
   if (changed === null) return;
   toast(`Saved ${name}`);
@@ -245,17 +306,15 @@ async function change(key, load) {
 
 /**
  * @param {api.Key} key
- * @param {{keys: readonly api.Key[], load: () => unknown}} options
+ * @param {() => unknown} load
  */
-async function revoke({ name }, { keys, load }) {
-  /** @param {api.Key} key */
-  const isAdmin = ({ scopes, namespaces }) => scopes.includes("admin") && namespaces === null;
-  const others = keys.filter((one) => one.name !== name && isAdmin(one));
-  const isOwn = (await settings())?.key.name === name;
+async function revoke({ name }, load) {
+  const foreseen = await foresee(name, null).catch((error) => toast(error.message, "bad"));
+  if (foreseen === undefined) return;
   const warnings = [
     "Within a second every node rejects the key and closes its streams. This can't be undone.",
-    isOwn ? "You are signed in with it." : "",
-    others.length === 0 ? "No other key can create keys." : "",
+    foreseen.isOwn ? "You are signed in with it." : "",
+    ...foreseen.losses,
   ];
   const agreed = await ask(`Revoke ${name}?`, {
     text: warnings.filter((text) => text !== "").join(" "),
@@ -263,5 +322,5 @@ async function revoke({ name }, { keys, load }) {
     kind: "danger",
   });
   if (agreed === null) return;
-  await act(() => call("DELETE", `/key/${part(name)}`), `${name} is revoked`, load);
+  await act(() => call("DELETE", keyPath(name)), `${name} is revoked`, load);
 }

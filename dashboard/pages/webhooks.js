@@ -13,7 +13,7 @@ import {
   numberField,
   textField,
 } from "../forms/fields.js";
-import { formDialog } from "../forms/form.js";
+import { askFirst, formDialog } from "../forms/form.js";
 import { ask } from "../parts/dialogs.js";
 import {
   act,
@@ -144,7 +144,17 @@ function commands(webhook, load) {
         "undelivered events are skipped.",
       fields: momentField("From", "from", { required: true }),
       confirm: "Replay",
-      submit: (body) => post(`${path}/replay`, body),
+      async submit(body) {
+        const { warnings = [] } = await post(`${path}/replay`, { ...body, dryRun: true });
+        for (const text of warnings) {
+          const question = {
+            text: `${text[0].toUpperCase()}${text.slice(1)}.`,
+            confirm: "Skip and replay",
+          };
+          await askFirst("Skip waiting events?", question);
+        }
+        return await post(`${path}/replay`, body);
+      },
     }).then(done("Replaying"));
   const remove = async () => {
     const text = "Its undelivered events are dropped. This can't be undone.";

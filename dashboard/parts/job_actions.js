@@ -91,6 +91,11 @@ const FOR_HELD = {
   cancel: "Their children are cancelled too, and their steps' undos run.",
 };
 
+/** @type {Map<string, string | undefined>} the `asOf` of commands that an error has stopped, for their next try */
+const interrupted = new Map();
+const GOES_ON =
+  "This goes on with your earlier try, and leaves out the jobs that have arrived or ended since.";
+
 /**
  * Tells whether a held job, or a group of them, takes `command`.
  * @param {Pick<api.Job, "error">} held
@@ -112,9 +117,12 @@ export async function actOn(
   command,
   { filters, which, held = filters.every(isOfHeld), descendants = false, rerun },
 ) {
+  const name = JSON.stringify([command, filters, rerun]);
+  const asOf = interrupted.get(name);
+  interrupted.delete(name);
   const view = new ActionDialog({
     ...COMMANDS[command],
-    which,
+    which: asOf === undefined ? which : `${which ?? ""} ${GOES_ON}`,
     means: held && FOR_HELD[command] || COMMANDS[command].means,
     takenIn: held && command in FOR_HELD ? "held" : COMMANDS[command].states.join(" or "),
     maySpread: command === "retry" || command === "run",
@@ -123,7 +131,7 @@ export async function actOn(
   });
   const { dialog } = view;
   /** @type {Pass} */
-  const pass = { command, filters: [], dialog };
+  const pass = { command, filters: [], dialog, asOf };
   /** @type {ActionReport | undefined} */
   let agreed;
   try {
@@ -142,6 +150,7 @@ export async function actOn(
       if (isCurrent()) agreed = foreseen;
     } while (agreed === undefined || command === "cancel" || command === "accept");
   } catch (error) {
+    if (asOf !== undefined) interrupted.set(name, asOf);
     view.say(`They could not be counted: ${error.message}`);
     return false;
   }
@@ -159,6 +168,7 @@ export async function actOn(
           view.descendants ? "" : "up to 500 "
         }more: ${error.message}`,
     );
+  if (trouble) interrupted.set(name, pass.asOf);
   view.end(report, { foreseen, trouble });
   return true;
 }

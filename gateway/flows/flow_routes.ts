@@ -247,7 +247,7 @@ function creationResult(
       );
     }
     case "key-reused":
-      return keyReused();
+      return keyReused({ id: outcome.id });
     case "untraceable":
       return untraceable("flow", outcome.id);
     case "taken":

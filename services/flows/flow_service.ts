@@ -280,7 +280,7 @@ class Flows implements FlowService {
       const prints = { exact: plan.fingerprint, rounded: naming.rounded };
       return isSameRequest(record.flow.spec.fingerprint, prints)
         ? { kind: "replayed", record }
-        : { kind: "key-reused" };
+        : { kind: "key-reused", id };
     }
     throw new Fault("flow.create", "unavailable", {
       message: `${id} is being created and deleted concurrently`,

@@ -25,7 +25,7 @@ export type FlowCreation =
     readonly record: FlowRecord;
     readonly warnings?: readonly string[];
   }
-  | { readonly kind: "key-reused" }
+  | { readonly kind: "key-reused"; readonly id: string }
   /** Nothing was made, because it may have run already (`mayBeDeleted`). */
   | { readonly kind: "untraceable"; readonly id: string }
   /** There is a flow of that id, or jobs of an earlier one; `why` is for people. */

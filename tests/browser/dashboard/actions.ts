@@ -423,7 +423,7 @@ async function makesFirstKey({ page, url }: Visit): Promise<void> {
   await page.getByText("This tab uses it from now on.").waitFor();
   await page.getByRole("button", { name: "I have copied it" }).click();
   await page.getByRole("button", { name: "Revoke first" }).click();
-  await page.getByText("You are signed in with it. No other key can create keys.").waitFor();
+  await page.getByText("You are signed in with it. No key could then create keys.").waitFor();
   await page.getByRole("button", { name: "Cancel" }).click();
   assert.equal((await fetch(`${url}/jobs`)).status, 401);
 }
