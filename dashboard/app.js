@@ -67,7 +67,8 @@ import { goTo } from "./browse/go_to.js";
  *   the same page with these filters; empty ones are left out
  * @property {(ms: number, work: () => unknown) => void} every calls `work` now and every `ms` while the page is open
  *   and seen; one at a time
- * @property {(ms: number, work: () => unknown) => void} live the same, and soon after anything happens to a job
+ * @property {(ms: number, work: () => unknown, soonMs?: number) => void} live the same, and within `soonMs` after
+ *   anything happens to a job
  */
 
 /** @type {[pattern: RegExp, page: (page: Page) => void, section: string][]} */
@@ -263,10 +264,10 @@ function context({ path, query, params, view, signal }) {
       if (replace) location.replace(hash);
       else location.hash = hash;
     },
-    live(ms, work) {
+    live(ms, work, soonMs = SOON_MS) {
       const at = { dirty: true, last: 0 };
       listen(() => at.dirty = true, signal);
-      this.every(SOON_MS, async () => {
+      this.every(soonMs, async () => {
         const now = performance.now();
         if (!at.dirty && now - at.last < ms) return;
         Object.assign(at, { dirty: false, last: now });
@@ -276,9 +277,12 @@ function context({ path, query, params, view, signal }) {
     every(ms, work) {
       const turn = async () => {
         if (signal.aborted) return;
-        // A dialog gives the focus back to its button, which must still be there.
-        if (!document.hidden && find("dialog[open]") === null) await work();
-        if (!signal.aborted) setTimeout(turn, ms);
+        try {
+          // A dialog gives the focus back to its button, which must still be there.
+          if (!document.hidden && find("dialog[open]") === null) await work();
+        } finally {
+          setTimeout(turn, ms);
+        }
       };
       turn();
     },

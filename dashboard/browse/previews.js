@@ -7,14 +7,14 @@ import {
   arrange,
   card,
   el,
-  failure,
   findAll,
-  keepingFocus,
   link,
   loading,
   mustFind,
   show,
+  showFailure,
 } from "../parts/dom.js";
+import { keepingPlace } from "../parts/place.js";
 import { hiddenValue } from "../parts/hidden_values.js";
 import { errorOf } from "../parts/job_error.js";
 import { stateBadge, waitSummary } from "../parts/job_waits.js";
@@ -25,6 +25,8 @@ import { keptCode } from "./code.js";
 
 /** Not by events: a browser has too few connections for a stream per row. */
 const EVERY_MS = 2_000;
+/** A job that has finished can be retried or deleted. */
+const FINISHED_EVERY_MS = 5_000;
 
 /** The previews of one list; they outlast a new drawing of its rows. */
 export class Previews {
@@ -41,7 +43,11 @@ export class Previews {
    * @param {HTMLElement} table
    */
   attach(table) {
-    for (const row of findAll("tr", table)) {
+    const rows = findAll("tr", table);
+    for (const id of this.#open.keys()) {
+      if (!rows.some(({ dataset }) => dataset.key === id)) this.#toggle(id);
+    }
+    for (const row of rows) {
       const id = row.dataset.key;
       if (id === undefined) continue;
       const draw = () => {
@@ -81,7 +87,7 @@ export class Previews {
 }
 
 /**
- * It follows the job until that has finished.
+ * It follows the job until `signal` ends.
  * @param {string} id
  * @param {AbortSignal} signal
  */
@@ -107,19 +113,26 @@ function preview(id, signal) {
         ],
     );
   };
+  /** @type {number | undefined} */
+  let timer;
+  /** @param {number} ms */
+  const loadIn = (ms) => {
+    clearTimeout(timer);
+    if (!signal.aborted) timer = setTimeout(() => document.hidden ? loadIn(ms) : load(), ms);
+  };
   const load = async () => {
     try {
       /** @type {api.Job} */
       const job = await get(`/job/${part(id)}`, {}, signal);
       if (!job.valuesHidden) await log.load(job);
       log.node.classList.toggle("wide", job.result !== null);
-      const shown = JSON.stringify([job.state, job.waiting, job.error, job.payload]);
-      if (shown !== drawn) keepingFocus(node, () => draw(job));
+      const shown = JSON.stringify([job.state, job.waiting, job.version]);
+      if (shown !== drawn) keepingPlace(node, () => draw(job));
       drawn = shown;
-      if (job.finishedAt === null) setTimeout(load, EVERY_MS);
+      loadIn(job.finishedAt === null ? EVERY_MS : FINISHED_EVERY_MS);
     } catch (error) {
       drawn = null;
-      if (!signal.aborted) show(node, failure(error, load));
+      if (!signal.aborted) showFailure(node, error, load);
     }
   };
   load();

@@ -49,7 +49,7 @@ export async function writingPage(page, { title, back }, make) {
         : empty("You have read-only access", "This needs the write scope."),
     );
   } catch (error) {
-    show(body, failure(error));
+    show(body, failure(error, () => writingPage(page, { title, back }, make)));
   }
 }
 

@@ -4,6 +4,9 @@
  */
 import { get } from "../api.js";
 import { el, select } from "../parts/dom.js";
+import { paced } from "./pace.js";
+
+const EVERY_MS = 5_000;
 
 /** The page is drawn anew for each choice; whoever chooses with the arrow keys keeps the focus. */
 let isChoosing = false;
@@ -21,11 +24,15 @@ export function queueSelect(page) {
   });
   if (isChoosing) queueMicrotask(() => node.focus());
   isChoosing = false;
-  // The page says so itself when the node does not answer.
-  get("/jobs/counts", {}, page.signal).then(({ queues }) => {
-    const names = [...new Set([queue, ...Object.keys(queues)])].filter(Boolean).sort();
+  const load = async () => {
+    // The page says so itself when the node does not answer.
+    const counts = await get("/jobs/counts", {}, page.signal).catch(() => null);
+    if (counts === null) return;
+    const names = [...new Set([queue, ...Object.keys(counts.queues)])].filter(Boolean).sort();
+    if (names.join() === [...node.options].slice(1).map(({ value }) => value).join()) return;
     node.replaceChildren(node.options[0], ...names.map((name) => el("option", {}, name)));
     node.value = queue;
-  }, () => {});
+  };
+  page.every(EVERY_MS, paced(load));
   return node;
 }

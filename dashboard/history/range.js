@@ -5,7 +5,7 @@
 import { get } from "../api.js";
 import { areValuesHidden } from "../settings.js";
 import { pausedUntil } from "./pace.js";
-import { button, el, failure, isSelecting, show } from "../parts/dom.js";
+import { button, el, show, showFailure } from "../parts/dom.js";
 
 /** @import * as api from "../api_types.ts" */
 
@@ -50,7 +50,7 @@ export function followHistory(page, { query, live = false, draw }) {
       await draw(found, asked);
       show(problem);
     } catch (error) {
-      if (!page.signal.aborted && asked === range) show(problem, failure(error, load));
+      if (!page.signal.aborted && asked === range) showFailure(problem, error, load);
     }
   };
   /** @param {Range} name */
@@ -62,7 +62,7 @@ export function followHistory(page, { query, live = false, draw }) {
     return load();
   };
   const buttons = offered.map(([name, { label }]) => button(label, () => choose(name)));
-  page.every(1_000, () => Date.now() >= nextMs && !isSelecting() && load());
+  page.every(1_000, () => Date.now() >= nextMs && load());
   const picker = el(
     "div",
     { class: "segments", role: "group", "aria-label": "Time range" },

@@ -14,12 +14,12 @@ import {
   card,
   el,
   empty,
-  failure,
   link,
   loading,
   pagerOf,
   refresh,
   show,
+  showFailure,
   table,
   toast,
 } from "../parts/dom.js";
@@ -75,14 +75,10 @@ export function alertsPage(page) {
     try {
       refresh(view, await (status ? only(status) : all()));
     } catch (error) {
-      if (!page.signal.aborted) show(view, failure(error, load));
+      if (!page.signal.aborted) showFailure(view, error, load);
     }
   };
-  // A dialog gives the focus back to the button that opened it.
-  page.every(
-    EVERY_MS,
-    () => document.querySelector("dialog[open]") && view.querySelector(".card") || load(),
-  );
+  page.every(EVERY_MS, load);
 }
 
 /** @param {AbortSignal} signal */

@@ -17,11 +17,12 @@ import {
   el,
   empty,
   facts,
-  failure,
   link,
   loading,
   mustFind,
+  refresh,
   show,
+  showFailure,
   table,
   toast,
 } from "../parts/dom.js";
@@ -30,6 +31,7 @@ import { findSchedules } from "./schedules.js";
 
 /** @import * as api from "../api_types.ts" */
 
+const EVERY_MS = 5_000;
 const needs = "write cluster";
 const SOURCES = { api: "Dashboard or API", file: "Configuration file" };
 const DAY = new Intl.DateTimeFormat("en-GB", {
@@ -63,7 +65,7 @@ export function calendarsPage(page) {
   const load = async () => {
     try {
       const { calendars } = await get("/calendars", {}, page.signal);
-      show(
+      refresh(
         list,
         calendars.length === 0
           ? empty(
@@ -73,10 +75,10 @@ export function calendarsPage(page) {
           : table("Calendars", columns, calendars.map(row)),
       );
     } catch (error) {
-      show(list, failure(error, load));
+      showFailure(list, error, load);
     }
   };
-  load();
+  page.every(EVERY_MS, load);
 }
 
 /** @param {import("../app.js").Page} page */
@@ -99,7 +101,7 @@ export function calendarPage(page) {
       const day = (date) => el("div", {}, DAY.format(new Date(date)));
       const years = Map.groupBy(dates, (date) => String(date).slice(0, 4));
       const aside = el("span", {}, SOURCES[source]);
-      show(
+      refresh(
         page.view,
         head,
         el(
@@ -114,11 +116,11 @@ export function calendarPage(page) {
         ),
       );
     } catch (error) {
-      if (!page.signal.aborted) show(page.view, page.head(name), failure(error, load));
+      if (!page.signal.aborted) showFailure(page.view, error, load);
     }
   };
   show(page.view, page.head(name), loading());
-  load();
+  page.every(EVERY_MS, load);
 }
 
 /**

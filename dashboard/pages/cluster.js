@@ -10,10 +10,10 @@ import {
   button,
   card,
   el,
-  failure,
   loading,
   refresh,
   show,
+  showFailure,
   table,
 } from "../parts/dom.js";
 import { count } from "../parts/format.js";
@@ -42,7 +42,7 @@ export function clusterPage(page) {
       const { nodes, shards } = await get("/cluster", {}, page.signal);
       draw(body, { nodes, shards, load });
     } catch (error) {
-      if (!page.signal.aborted) show(body, failure(error, load));
+      if (!page.signal.aborted) showFailure(body, error, load);
     }
   };
   page.every(EVERY_MS, load);

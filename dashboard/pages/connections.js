@@ -8,11 +8,11 @@ import {
   card,
   el,
   empty,
-  failure,
   link,
   loading,
   refresh,
   show,
+  showFailure,
   table,
 } from "../parts/dom.js";
 import { count, moment } from "../parts/format.js";
@@ -49,7 +49,7 @@ export function connectionsPage(page) {
     try {
       refresh(body, ...cardsOf(await get("/connections", {}, page.signal)));
     } catch (error) {
-      if (!page.signal.aborted) show(body, failure(error, load));
+      if (!page.signal.aborted) showFailure(body, error, load);
     }
   };
   show(page.view, page.head("Connections"), body);

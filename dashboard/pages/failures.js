@@ -5,6 +5,7 @@
 import { get, part, post } from "../api.js";
 import { askSilence } from "../forms/alert_forms.js";
 import { editAndRunAgain } from "../forms/run_again.js";
+import { paced } from "../history/pace.js";
 import { firstChars } from "../parts/cut.js";
 import {
   badge,
@@ -14,17 +15,17 @@ import {
   el,
   empty,
   facts,
-  failure,
   link,
   loading,
   refresh,
   show,
+  showFailure,
 } from "../parts/dom.js";
 import { clock, count, fullMoment, many, moment } from "../parts/format.js";
 import { actOn, COMMANDS, heldTakes } from "../parts/job_actions.js";
 import { errorText, errorTitle } from "../parts/job_error.js";
 import { conditions, searchInput, termsOf } from "../parts/job_filter.js";
-import { excerpt, isInUse, JobList } from "../parts/job_list.js";
+import { excerpt, JobList } from "../parts/job_list.js";
 import { heldBadge, heldNote } from "../parts/job_waits.js";
 import { isOfFewTenants, tenantLinks, tenantsText } from "../parts/tenant_failures.js";
 import { Ticks } from "../parts/ticks.js";
@@ -39,7 +40,6 @@ import { parseQuery } from "../browse/job_query.js";
 /** @typedef {(work: Promise<boolean>) => unknown} After reads again if `work` has changed anything */
 
 const EVERY_MS = 5_000;
-const NOTE_EVERY_MS = 30_000;
 /** @type {api.FailureGroups} */
 const NO_GROUPS = { failures: [], unlisted: 0 };
 /** @type {Record<string, [label: string, emptyTitle: string, emptyHint: string]>} */
@@ -104,9 +104,10 @@ export function failuresPage(page) {
       const nothing = unlisted > 0 && failures.length === 0
         ? loading()
         : empty(VIEWS[view][1], VIEWS[view][2]);
+      if (rows.length === 0) ticks.clear();
       refresh(list, rows.length === 0 ? nothing : ticks.table("Failures", GROUP_COLUMNS, rows));
       const jobs = groups.reduce((sum, one) => sum + one.count, 0);
-      show(
+      refresh(
         summary,
         jobs > 0 && el("span", {}, `${many(jobs, "job")} with ${many(groups.length, "error")}`),
         unlisted > 0 &&
@@ -119,7 +120,7 @@ export function failuresPage(page) {
           link("/jobs?state=retrying", `${count(retrying.unlisted)} more retrying in other groups`),
       );
     } catch (error) {
-      if (!page.signal.aborted) show(list, failure(error, load));
+      if (!page.signal.aborted) showFailure(list, error, load);
     }
   };
   const tabs = Object.entries(VIEWS).map(([name, [label]]) =>
@@ -139,7 +140,7 @@ export function failuresPage(page) {
     ? page.head(`Failures in ${queue}`, link("/failures", "All queues"))
     : page.head("Failures");
   show(page.view, head, bar, list, ticks.bar, summary);
-  page.every(EVERY_MS, () => groups.length > 0 && isInUse(list) || load());
+  page.every(EVERY_MS, load);
 }
 
 /**
@@ -171,7 +172,7 @@ function pastDeadlineLink(jobs, queue) {
 export function failuresNote(page) {
   const node = el("div", {});
   const { queue } = page.query;
-  page.every(NOTE_EVERY_MS, async () => {
+  const load = async () => {
     // That page says it when the node does not answer.
     const { failures, unlisted } = await get("/failures", { queue }, page.signal).catch(
       () => NO_GROUPS,
@@ -183,7 +184,8 @@ export function failuresNote(page) {
       : "failed job";
     const text = `${many(jobs, what)} ${jobs === 1 ? "needs" : "need"} attention`;
     refresh(node, jobs > 0 && el("div", { class: "note bad row" }, text, there));
-  });
+  };
+  page.every(EVERY_MS, paced(load));
   return node;
 }
 
@@ -303,12 +305,12 @@ export function failurePage(page) {
     try {
       const { total } = await get("/jobs/matches", { failure: id }, page.signal);
       const group = total > 0 && await get(`/failures/${part(id)}`, {}, page.signal);
-      if (group) show(head.children[0], `${group.error?.name ?? "Failure"} in ${group.name}`);
+      if (group) refresh(head.children[0], `${group.error?.name ?? "Failure"} in ${group.name}`);
       const suffix = isWhole ? " all" : " matching";
       refresh(buttons, group && actions([group], (work) => list.after(work), { suffix, filter }));
-      show(about, group && groupCard(group));
+      refresh(about, group && groupCard(group));
     } catch (error) {
-      if (!page.signal.aborted) show(about, failure(error, load));
+      if (!page.signal.aborted) showFailure(about, error, load);
     }
   };
   /** @type {JobList} */
@@ -342,8 +344,7 @@ export function failurePage(page) {
     searchForm(page, (_, search) => page.filter({ search })),
   );
   show(page.view, crumb("/failures", "Failures"), head, about, bar, list.node);
-  load();
-  page.every(EVERY_MS, () => about.querySelector(".loading, [open]") || isInUse(about) || load());
+  page.every(EVERY_MS, load);
 }
 
 /**

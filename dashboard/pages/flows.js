@@ -14,18 +14,18 @@ import {
   el,
   empty,
   facts,
-  failure,
   field,
-  keepingFocus,
   link,
   loading,
   pagerOf,
   refresh,
   select,
   show,
+  showFailure,
   table,
   toast,
 } from "../parts/dom.js";
+import { keepingPlace } from "../parts/place.js";
 import { graph, legend } from "../parts/flow_graph.js";
 import { count, fullMoment, many, moment, span } from "../parts/format.js";
 import { readTimedJobs, TIMED_MAX, timelineCells } from "../browse/flow_timeline.js";
@@ -77,10 +77,10 @@ export function flowsPage(page) {
       );
       refresh(pager, pagerOf(page, many(flows.length, "flow"), cursor));
     } catch (error) {
-      if (!page.signal.aborted) show(list, failure(error, load));
+      if (!page.signal.aborted) showFailure(list, error, load);
     }
   };
-  page.live(EVERY_MS, () => document.querySelector("tr.at") === null ? load() : undefined);
+  page.live(EVERY_MS, load);
 }
 
 /** @param {readonly api.FlowSummary[]} flows */
@@ -135,12 +135,10 @@ export function flowPage(page) {
       const versions = [flow, ...timed.values()].map(({ version }) => version);
       if (versions.join() === drawn?.join()) return;
       drawn = versions;
-      const { scrollLeft, scrollTop } = zoom.node;
       draw(page, flow, { timed, load, zoom });
-      zoom.node.scrollTo(scrollLeft, scrollTop);
     } catch (error) {
       drawn = null;
-      if (!page.signal.aborted) show(page.view, page.head(id), failure(error, load));
+      if (!page.signal.aborted) showFailure(page.view, error, load);
     }
   };
   show(page.view, page.head(id), loading());
@@ -181,7 +179,7 @@ function draw(page, flow, { timed, load, zoom }) {
       graphCard(flow, zoom),
       jobsCard(flow, timed),
     );
-  keepingFocus(page.view, () => show(page.view, head, body()));
+  keepingPlace(page.view, () => show(page.view, head, body()));
 }
 
 /**

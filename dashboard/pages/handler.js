@@ -17,12 +17,11 @@ import {
   el,
   empty,
   facts,
-  failure,
-  isSelecting,
   link,
   loading,
   refresh,
   show,
+  showFailure,
   table,
 } from "../parts/dom.js";
 import { count, many, moment, span } from "../parts/format.js";
@@ -84,7 +83,7 @@ export function handlerPage(page) {
     draw: (history, range) => {
       const { total, groups } = history;
       const ran = total.runTime !== null || total.failed + total.cancelled + total.retried > 0;
-      show(tiles, ran && tilesOf(total));
+      refresh(tiles, ran && tilesOf(total));
       charts.draw(history);
       if (!ran) show(drawn, empty(`No run has ended in the last ${range}`));
       else if (!charts.node.isConnected) show(drawn, charts.node);
@@ -103,8 +102,8 @@ export function handlerPage(page) {
       refresh(jobs, await Promise.all([runsCard(page, filter), waitingCard(page, filter)]));
     } catch (error) {
       if (page.signal.aborted) return;
-      show(about);
-      show(jobs, problem.childElementCount === 0 && failure(error, load));
+      for (const one of [about, jobs]) one.querySelector(".loading")?.remove();
+      if (problem.childElementCount === 0) showFailure(jobs, error, load);
     }
   };
   const create = editorLink(`/new/job?${new URLSearchParams(filter)}`, "New job", "primary");
@@ -118,8 +117,7 @@ export function handlerPage(page) {
     head,
     el("div", { class: "stack" }, problem, pauses.node, about, tiles, queues, drawn, jobs),
   );
-  const loadAtPace = paced(load);
-  page.every(EVERY_MS, () => isSelecting() || loadAtPace());
+  page.every(EVERY_MS, paced(load));
 }
 
 /** @param {api.JobStats} total */

@@ -11,13 +11,13 @@ import {
   crumb,
   el,
   empty,
-  failure,
-  keepingFocus,
   link,
   loading,
   show,
+  showFailure,
 } from "../parts/dom.js";
 import { heldBelowNotes } from "../parts/held_below.js";
+import { keepingPlace } from "../parts/place.js";
 import { hiddenValue } from "../parts/hidden_values.js";
 import { details } from "../parts/job_details.js";
 import { startOf } from "../parts/job_times.js";
@@ -40,6 +40,7 @@ import { TimelineCard } from "../timeline/timeline_card.js";
 
 const AGAIN_MS = 300;
 const POLL_MS = 2_000;
+const SELDOM_MS = 5_000;
 
 /** @param {Page} page */
 export function jobPage(page) {
@@ -78,6 +79,8 @@ export function jobPage(page) {
   });
   show(page.view, page.head(id), loading(8));
   load();
+  // Why a job waits changes without an event.
+  page.every(SELDOM_MS, () => at.job !== null && load());
   // Steps, log lines and undos make no events, and a stream doesn't tell every change of its job.
   page.every(POLL_MS, () => {
     if (at.job === null) return;
@@ -132,15 +135,15 @@ class JobView {
     this.stream.update(job);
     const start = startOf(job, this.timeline.firstEntryAt);
     const drawn = JSON.stringify([{ ...job, stream: job.stream !== undefined }, start]);
-    if (drawn !== this.#drawn) keepingFocus(this.page.view, () => this.#draw(job, start));
+    if (drawn !== this.#drawn) keepingPlace(this.page.view, () => this.#draw(job, start));
     this.#drawn = drawn;
   }
 
-  /** @param {Parameters<typeof failure>[0]} error */
+  /** @param {Parameters<typeof showFailure>[1]} error */
   fail(error) {
     const { view, head, params: [id] } = this.page;
-    const stays = this.body.isConnected && !isRefused(error);
-    arrange(view, head(id), failure(error, this.load), stays && this.body);
+    if (isRefused(error)) show(view, head(id));
+    showFailure(view, error, this.load);
     this.#drawn = "";
   }
 

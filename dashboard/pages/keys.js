@@ -17,12 +17,12 @@ import {
   copyable,
   el,
   empty,
-  failure,
   findAll,
   loading,
   mustFind,
   refresh,
   show,
+  showFailure,
   table,
   toast,
 } from "../parts/dom.js";
@@ -67,7 +67,7 @@ export function keysPage(page) {
   const load = async () => {
     try {
       const { keys, usesSince } = await get("/keys", {}, page.signal);
-      show(
+      refresh(
         since,
         keys.length === 0 ? "" : [
           "Usage tracked since ",
@@ -85,7 +85,7 @@ export function keysPage(page) {
       const rows = keys.map((key) => row(key, load));
       refresh(list, keys.length === 0 ? nobody : table("API keys", COLUMNS, rows));
     } catch (error) {
-      if (!page.signal.aborted) show(list, failure(error, load));
+      if (!page.signal.aborted) showFailure(list, error, load);
     }
   };
   const add = button("New key…", () => create(load), {

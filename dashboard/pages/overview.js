@@ -176,7 +176,7 @@ async function showCounts(page, tiles) {
   const found = await get("/jobs/matches", { queue: page.query.queue }, page.signal);
   if (tiles.childElementCount > 0) {
     STATES.forEach((state, at) => {
-      mustFind("b", tiles.children[at]).textContent = count(countOfState(state, found));
+      refresh(mustFind("b", tiles.children[at]), count(countOfState(state, found)));
     });
     return;
   }

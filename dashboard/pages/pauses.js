@@ -3,7 +3,7 @@
  * @module
  */
 import { get, part } from "../api.js";
-import { el, empty, failure, link, loading, refresh, show, table } from "../parts/dom.js";
+import { el, empty, link, loading, refresh, show, showFailure, table } from "../parts/dom.js";
 import { many, moment } from "../parts/format.js";
 import { pauseAllButton, pauseButton, resumeButton, subjectOf } from "../parts/pauses.js";
 
@@ -42,7 +42,7 @@ export function pausesPage(page) {
         ),
       );
     } catch (error) {
-      if (!page.signal.aborted) show(list, failure(error, load));
+      if (!page.signal.aborted) showFailure(list, error, load);
     }
   };
   const buttons = [

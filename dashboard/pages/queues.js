@@ -18,11 +18,11 @@ import {
   button,
   el,
   empty,
-  failure,
   link,
   loading,
   refresh,
   show,
+  showFailure,
   table,
   toast,
 } from "../parts/dom.js";
@@ -110,7 +110,7 @@ export function queuesPage(page) {
       // Counting may take a moment, and the queues don't wait for it.
       if (await tenants.update() && document.querySelector("dialog[open]") === null) draw();
     } catch (error) {
-      if (!page.signal.aborted) show(list, failure(error, load));
+      if (!page.signal.aborted) showFailure(list, error, load);
     }
   };
   page.live(EVERY_MS, load);

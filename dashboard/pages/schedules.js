@@ -21,7 +21,6 @@ import {
   el,
   empty,
   facts,
-  failure,
   field,
   link,
   loading,
@@ -29,6 +28,7 @@ import {
   refresh,
   select,
   show,
+  showFailure,
   table,
   toast,
 } from "../parts/dom.js";
@@ -122,10 +122,10 @@ export function schedulesPage(page) {
       );
       refresh(pager, pagerOf(page, many(schedules.length, "schedule"), cursor));
     } catch (error) {
-      if (!page.signal.aborted) show(list, failure(error, load));
+      if (!page.signal.aborted) showFailure(list, error, load);
     }
   };
-  page.live(EVERY_MS, () => document.querySelector("tr.at") === null ? load() : undefined);
+  page.live(EVERY_MS, load);
 }
 
 /**
@@ -246,7 +246,7 @@ export function schedulePage(page) {
       draw(page, { schedule, next, runs, ledger, load });
     } catch (error) {
       drawn = "";
-      if (!page.signal.aborted) show(page.view, page.head(id), failure(error, load));
+      if (!page.signal.aborted) showFailure(page.view, error, load);
     }
   };
   show(page.view, page.head(id), loading());

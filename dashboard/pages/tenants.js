@@ -13,13 +13,13 @@ import {
   el,
   empty,
   facts,
-  failure,
   field,
   link,
   loading,
   pagerOf,
   refresh,
   show,
+  showFailure,
   table,
 } from "../parts/dom.js";
 import { count, many } from "../parts/format.js";
@@ -63,7 +63,7 @@ export function tenantsPage(page) {
       const isPaged = !found && (rows.length > 0 || all.cursor !== null);
       refresh(pager, isPaged && pagerOf(page, many(rows.length, "tenant"), all.cursor));
     } catch (error) {
-      if (!signal.aborted) show(list, failure(error, load));
+      if (!signal.aborted) showFailure(list, error, load);
     }
   };
   const add = async () => {

@@ -24,10 +24,10 @@ import {
   el,
   empty,
   facts,
-  failure,
   loading,
   refresh,
   show,
+  showFailure,
   toast,
 } from "../parts/dom.js";
 import { count, moment } from "../parts/format.js";
@@ -56,7 +56,7 @@ export function webhooksPage(page) {
           : webhooks.map((one) => webhookCard(one, load)),
       );
     } catch (error) {
-      show(list, failure(error, load));
+      showFailure(list, error, load);
     }
   };
   const add = button("New webhook…", () => create().then(load), {

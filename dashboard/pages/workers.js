@@ -11,11 +11,11 @@ import {
   card,
   el,
   empty,
-  failure,
   link,
   loading,
   refresh,
   show,
+  showFailure,
   table,
 } from "../parts/dom.js";
 import { count, moment, workerName } from "../parts/format.js";
@@ -89,7 +89,7 @@ export function workersPage(page) {
         runningCard(workers),
       );
     } catch (error) {
-      show(body, failure(error, load));
+      showFailure(body, error, load);
     }
   };
   show(page.view, page.head("Workers"), body);

@@ -3,6 +3,7 @@
  * @module
  */
 import { forPage } from "./advice.js";
+import { keepingPlace } from "./place.js";
 
 /**
  * What an element may hold; lists may nest, null and false are left out.
@@ -38,6 +39,7 @@ import { forPage } from "./advice.js";
  */
 
 const SVG = "http://www.w3.org/2000/svg";
+const TRY_AGAIN_MS = 2_000;
 
 /**
  * An element.
@@ -207,36 +209,12 @@ export function select(options, value, attributes = {}) {
 }
 
 /**
- * Shows what was read again: the focus stays on what stands in the same place.
- * @param {HTMLElement} node
+ * Shows what was read again: the user keeps their place.
+ * @param {Element} node
  * @param {...Child} children
  */
 export function refresh(node, ...children) {
-  keepingFocus(node, () => show(node, ...children));
-}
-
-/**
- * The same for a `draw` that moves elements of `node` into new ones, which takes the focus from them.
- * @param {HTMLElement} node
- * @param {() => unknown} draw
- */
-export function keepingFocus(node, draw) {
-  const places = () => findAll("a[href], button, [tabindex]", node);
-  const before = places();
-  const at = before.findIndex((one) => one === document.activeElement);
-  const marked = node.querySelector("tr.at")?.getAttribute("data-href");
-  draw();
-  if (marked) node.querySelector(`tr[data-href="${CSS.escape(marked)}"]`)?.classList.add("at");
-  const after = places();
-  if (at === -1) return;
-  const heir = after.length === before.length ? after[at] : node.querySelector("h1");
-  (before[at].isConnected ? before[at] : heir)?.focus({ preventScroll: true });
-}
-
-/** Text of the page is selected, which a new drawing would undo. */
-export function isSelecting() {
-  const selection = getSelection();
-  return selection?.isCollapsed === false && mustFind("main").contains(selection.anchorNode);
+  keepingPlace(node, () => show(node, ...children));
 }
 
 /**
@@ -372,12 +350,13 @@ export function empty(title, ...hint) {
 }
 
 /**
- * A refusal or a failure, with a way to try again; without a key, to sign in.
+ * A refusal or a failure, with a way to try again; without a key, to sign in. While it is shown, an outage is tried
+ * again by itself, so `again` must only read.
  * @param {{title?: string, message: string, status?: number}} error
  * @param {() => unknown} [again]
  */
 export function failure(error, again) {
-  return el(
+  const node = el(
     "div",
     { class: "failure", role: "alert" },
     el("p", { class: "empty-title" }, error.title ?? "Something went wrong"),
@@ -388,6 +367,43 @@ export function failure(error, again) {
       ? button("Try again", again)
       : null,
   );
+  const retry = async () => {
+    if (!node.isConnected) return;
+    if (!document.hidden) await again?.();
+    setTimeout(retry, TRY_AGAIN_MS);
+  };
+  if (again && isOutage(error)) setTimeout(retry, TRY_AGAIN_MS);
+  return node;
+}
+
+/**
+ * Whether the same request may succeed later.
+ * @param {{status?: number}} error
+ */
+function isOutage({ status }) {
+  return status !== undefined && (status === 0 || status === 429 || status >= 500);
+}
+
+/**
+ * Shows that what `node` holds could not be read. In an outage, what was read before stays under the message, so that
+ * the user keeps their place.
+ * @param {HTMLElement} node
+ * @param {Parameters<typeof failure>[0]} error
+ * @param {() => unknown} again
+ */
+export function showFailure(node, error, again) {
+  const head = find(":scope > .page-head", node);
+  const shown = find(":scope > .failure", node);
+  const stays = isOutage(error) && find(":scope > :not(.page-head, .failure, .loading)", node);
+  const next = failure(error, again);
+  if (stays) {
+    next.classList.add("over");
+    mustFind("p + p", next).append(" This page may be out of date.");
+  }
+  if (shown?.isEqualNode(next)) return;
+  shown?.remove();
+  if (stays) node.append(next);
+  else refresh(node, head, next);
 }
 
 /**

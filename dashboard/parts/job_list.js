@@ -7,10 +7,9 @@
  */
 import { get, part } from "../api.js";
 import { editAndRunAgain } from "../forms/run_again.js";
-import { listen } from "../live.js";
-import { areValuesHidden } from "../settings.js";
 import { boundary, firstChars } from "./cut.js";
-import { button, el, empty, failure, keepingFocus, loading, show } from "./dom.js";
+import { button, el, empty, loading, refresh, show, showFailure } from "./dom.js";
+import { keepingPlace, rowsInUse } from "./place.js";
 import { clock, count, many } from "./format.js";
 import { actOn, COMMANDS, heldTakes } from "./job_actions.js";
 import { Ticks } from "./ticks.js";
@@ -25,7 +24,10 @@ import { Previews } from "../browse/previews.js";
 const LIMIT = 50;
 /** A page of large jobs ends early, once they have so many characters: it is read again as they change. */
 const PAGE_CHARS = 8 * 1024 * 1024;
-const LIVE_MS = 2_000;
+const EVERY_MS = 5_000;
+const SOON_MS = 2_000;
+/** A search that takes more requests is not repeated by itself. */
+const CHEAP_REQUESTS = 3;
 /** Characters that are shown before a match, and of a text in all. */
 const LEAD_CHARS = 24;
 const SHOWN_CHARS = 200;
@@ -38,7 +40,7 @@ const SHOWN_CHARS = 200;
 
 /** @typedef {api.JobPage & {goesOn: boolean}} Found */
 
-/** The list; it loads itself, and keeps the first page up to date. */
+/** The list; it loads itself, and keeps itself up to date. */
 export class JobList {
   #rows = el("div", { class: "job-list" }, loading(10));
   #pager = el("nav", { class: "pager", "aria-label": "Pages of jobs" });
@@ -53,9 +55,13 @@ export class JobList {
   #reading = new AbortController();
   /** @type {readonly api.Job[]} */
   #jobs = [];
-  /** The last reading took one request: it may be repeated whenever jobs change. */
+  /** The last reading has ended after few requests: it may be repeated whenever jobs change. */
   #isCheap = false;
-  node = el("div", {}, this.#searching, this.#rows, this.#ticks.bar, this.#pager);
+  /** Only jobs created before then are shown, while rows are in use. @type {string | undefined} */
+  #keptBefore;
+  #total = 0;
+  #behind = el("div", {});
+  node = el("div", {}, this.#searching, this.#behind, this.#rows, this.#ticks.bar, this.#pager);
 
   /**
    * @param {import("../app.js").Page} page
@@ -66,16 +72,7 @@ export class JobList {
     this.options = options;
     this.#previews = new Previews(page.signal);
     this.#load();
-    const { cursor, before, order } = page.query;
-    if (cursor !== undefined || before !== undefined || order === "oldest") return;
-    let dirty = false;
-    listen(() => dirty = true, page.signal);
-    page.every(LIVE_MS, () => {
-      // Without events, any moment may have brought a change.
-      if (!dirty && !areValuesHidden() || !this.#isCheap || isInUse(this.node)) return;
-      dirty = false;
-      return this.#load();
-    });
+    page.live(EVERY_MS, () => this.#isCheap && this.#update(), SOON_MS);
   }
 
   /**
@@ -126,27 +123,95 @@ export class JobList {
     ];
   }
 
-  async #load() {
+  /** Reads from the beginning, whichever rows are in use. */
+  #load() {
+    this.#keptBefore = undefined;
+    return this.#read({ isUpdate: false });
+  }
+
+  #update() {
+    if (this.#jobsInUse().length === 0) this.#keptBefore = undefined;
+    return this.#read({ isUpdate: true });
+  }
+
+  /**
+   * @param {{isUpdate: boolean}} options
+   * @returns {Promise<void>}
+   */
+  async #read({ isUpdate }) {
     const { page } = this;
     this.#reading.abort();
     const reading = this.#reading = new AbortController();
     const signal = AbortSignal.any([page.signal, reading.signal]);
-    const filter = this.options.filter();
+    const filter = { ...this.options.filter(), ...(this.#keptBefore && { to: this.#keptBefore }) };
     /** @type {Found | undefined} */
     let found;
+    let requests = 0;
+    this.#isCheap = false;
     try {
       for await (const next of search(filter, { query: page.query, signal })) {
-        if (next.jobs.length > (found?.jobs.length ?? 0)) this.#draw(next.jobs);
-        this.#isCheap = found === undefined && !next.goesOn;
-        this.#searching.hidden = !next.goesOn;
+        if (!isUpdate && next.jobs.length > (found?.jobs.length ?? 0)) this.#draw(next.jobs);
+        this.#searching.hidden = !next.goesOn || isUpdate && requests < CHEAP_REQUESTS;
         found = next;
+        requests++;
+      }
+      if (isUpdate && found !== undefined) {
+        if (this.#keepsRows(found)) return await this.#read({ isUpdate });
+        found = { ...found, jobs: await this.#withJobsInUse(found.jobs, signal) };
+        if (found.jobs.length > 0) this.#draw(found.jobs);
       }
     } catch (error) {
       if (reading !== this.#reading || page.signal.aborted) return;
       this.#searching.hidden = true;
-      if (!signal.aborted) return void show(this.#rows, failure(error, () => this.#load()));
+      if (!signal.aborted) return showFailure(this.#rows, error, () => this.#update());
     }
-    if (found !== undefined) await this.#finish(found, filter);
+    if (found === undefined) return;
+    this.#isCheap = !found.goesOn && requests <= CHEAP_REQUESTS;
+    await this.#finish(found, filter);
+  }
+
+  #jobsInUse() {
+    const ids = new Set(rowsInUse(this.#rows).map(({ dataset }) => dataset.key));
+    return this.#jobs.filter(({ id }) => ids.has(id));
+  }
+
+  /**
+   * If new jobs would push a row in use off the page, the list takes no newer ones from now on.
+   * @param {Found} found
+   */
+  #keepsRows({ jobs, cursor }) {
+    const { query } = this.page;
+    const last = jobs.at(-1);
+    if (this.#keptBefore || query.cursor || query.order === "oldest" || !cursor || !last) {
+      return false;
+    }
+    const isPushedOff = this.#jobsInUse().some(({ id, createdAt }) =>
+      createdAt <= last.createdAt && !jobs.some((job) => job.id === id)
+    );
+    if (isPushedOff) {
+      this.#keptBefore = new Date(Date.parse(this.#jobs[0].createdAt) + 1).toISOString();
+    }
+    return isPushedOff;
+  }
+
+  /**
+   * A row in use stays, also if its job no longer matches, until the job is deleted.
+   * @param {readonly api.Job[]} found
+   * @param {AbortSignal} signal
+   */
+  async #withJobsInUse(found, signal) {
+    const jobs = [...found];
+    const others = this.#jobsInUse().filter(({ id }) => !found.some((job) => job.id === id));
+    await Promise.all(others.map(async ({ id }) => {
+      try {
+        jobs.push(await get(`/job/${part(id)}`, {}, signal));
+      } catch (error) {
+        if (error.status !== 404) throw error;
+      }
+    }));
+    if (others.length === 0) return jobs;
+    const sign = this.page.query.order === "oldest" ? 1 : -1;
+    return jobs.sort((one, other) => sign * one.createdAt.localeCompare(other.createdAt));
   }
 
   /** @param {readonly api.Job[]} jobs */
@@ -159,7 +224,7 @@ export class JobList {
       cells: [null, ...cells(job)],
     }));
     const table = this.#ticks.table("Jobs", [{ label: "", kind: "opener bare" }, ...columns], rows);
-    keepingFocus(this.#rows, () => show(this.#rows, this.#previews.attach(table)));
+    keepingPlace(this.#rows, () => show(this.#rows, this.#previews.attach(table)));
   }
 
   /** @param {Found} found @param {Record<string, string>} filter */
@@ -170,34 +235,55 @@ export class JobList {
       return this.page.filter(rest, { replace: true });
     }
     if (found.jobs.length === 0) {
-      show(
+      this.#jobs = [];
+      this.#ticks.clear();
+      this.#previews.clear();
+      refresh(
         this.#rows,
         found.goesOn
           ? empty("Nothing found yet", "There are more jobs to search: click Next.")
           : this.options.none(),
       );
     }
-    const [told, buttons] = pagerOf(this.page, found, filter);
-    show(this.#pager, told, buttons);
-    if (found.goesOn) told.append(" · the search was stopped");
-    // Only where the store has the count at hand.
-    const { waitingFor = "any", ...others } = filter;
-    if (Object.keys(others).some((name) => !["state", "queue", "failure"].includes(name))) return;
-    if (!["any", "nothing"].includes(waitingFor)) return;
-    const counted = await get("/jobs/matches", filter, this.page.signal).catch(() => null);
-    if (counted?.cursor === null && counted.total > 0) {
-      told.append(` · ${count(counted.total)} in total`);
-    }
+    refresh(this.#behind, this.#behindNote(found));
+    const drawPager = () => {
+      const [told, buttons] = pagerOf(this.page, found, filter);
+      if (found.goesOn) told.append(" · the search was stopped");
+      if (this.#total > 0) told.append(` · ${count(this.#total)} in total`);
+      refresh(this.#pager, told, buttons);
+    };
+    drawPager();
+    const reading = this.#reading;
+    const total = await totalOf(this.options.filter(), this.page.signal);
+    if (reading !== this.#reading || total === this.#total) return;
+    this.#total = total;
+    drawPager();
+  }
+
+  /**
+   * Says so if the list doesn't show what is there now.
+   * @param {Found} found
+   */
+  #behindNote({ goesOn }) {
+    if (goesOn || this.#isCheap && this.#keptBefore === undefined) return null;
+    const [text, label] = this.#isCheap
+      ? ["Newer jobs are not shown while you work with these rows.", "Show newer jobs"]
+      : ["This search is too long to repeat by itself.", "Search again"];
+    return el("div", { class: "note searching row" }, text, button(label, () => this.#load()));
   }
 }
 
 /**
- * Somebody ticks rows, walks through them, reads a preview, or marks text: they stay where they are.
- * @param {Element} node
+ * How many jobs match; 0 unless the store has the count at hand.
+ * @param {Record<string, string>} filter
+ * @param {AbortSignal} signal
  */
-export function isInUse(node) {
-  return document.querySelector("tr.at, .job-preview, dialog[open], .tick :checked") !== null ||
-    String(getSelection()) !== "" || node.querySelector(":focus-visible") !== null;
+async function totalOf(filter, signal) {
+  const { waitingFor = "any", ...others } = filter;
+  if (Object.keys(others).some((name) => !["state", "queue", "failure"].includes(name))) return 0;
+  if (!["any", "nothing"].includes(waitingFor)) return 0;
+  const counted = await get("/jobs/matches", filter, signal).catch(() => null);
+  return counted?.cursor === null ? counted.total : 0;
 }
 
 /**
@@ -244,15 +330,15 @@ export function excerpt(text, { search = "", kind = "" }) {
 }
 
 /**
- * Paging keeps `from` as it was computed: a cursor belongs to its filter.
+ * Paging keeps `from` and `to` as they were computed: a cursor belongs to its filter.
  * @param {Page} page
  * @param {api.JobPage} found
  * @param {Record<string, string>} conditions
  */
-function pagerOf({ query, filter }, { jobs, cursor, previous }, { from }) {
+function pagerOf({ query, filter }, { jobs, cursor, previous }, { from, to }) {
   const { cursor: _, before: __, ...rest } = query;
   /** @param {Record<string, string | null>} place */
-  const go = (place) => () => filter({ ...rest, from, ...place });
+  const go = (place) => () => filter({ ...rest, from, to, ...place });
   const told = jobs.length === 0
     ? "No jobs"
     : `${many(jobs.length, "job")}, created ${clock(jobs[0].createdAt)} to ${

@@ -1,12 +1,12 @@
 /**
- * Press: a click is lost if its button is replaced or moved between the press and the release. Pages draw themselves
- * anew when an answer comes, so answers wait for the click. And a double click on a button is one click, whatever
- * stands there by the time of the second.
+ * Press: a click is lost if its button is replaced or moved between the press and the release, and so is a drag of a
+ * scroll bar or over text. Pages draw themselves anew when an answer comes, so answers wait for the release. And a
+ * double click on a button is one click, whatever stands there by the time of the second.
  * @module
  */
 
-/** What can be clicked. */
-const CONTROLS = "a, button, summary, label, input, tr[data-href]";
+/** What can be clicked or dragged. */
+const CONTROLS = "a, button, summary, label, input, main";
 /** After a touch, the click comes a moment after the release. */
 const CLICK_AFTER_MS = 50;
 /** A release can be missed, for example behind a context menu. */

@@ -2,7 +2,7 @@
  * Ticks: rows of a table that can be ticked, and the bar with what can be done with them.
  * @module
  */
-import { button, el, findAll, mustFind, show, table } from "./dom.js";
+import { button, el, findAll, mustFind, refresh, show, table } from "./dom.js";
 import { many } from "./format.js";
 
 /** @import { Attributes } from "./dom.js" */
@@ -22,7 +22,8 @@ export class Ticks {
   /** @type {HTMLInputElement[]} */
   #boxes = [];
   #all = el("input");
-  #last = 0;
+  /** The key of the row that was clicked last. */
+  #last = "";
 
   /**
    * @param {string} noun what a row is
@@ -78,8 +79,9 @@ export class Ticks {
    * @param {MouseEvent} event
    */
   #click(at, { shiftKey }) {
-    const from = shiftKey ? this.#last : at;
-    this.#last = at;
+    const last = this.#boxes.findIndex(({ value }) => value === this.#last);
+    const from = shiftKey ? Math.max(0, last) : at;
+    this.#last = this.#boxes[at].value;
     this.#set(
       this.#boxes.slice(Math.min(from, at), Math.max(from, at) + 1),
       this.#boxes[at].checked,
@@ -94,7 +96,7 @@ export class Ticks {
     this.#all.checked = keys.length === this.#boxes.length;
     this.#all.indeterminate = keys.length > 0 && !this.#all.checked;
     this.bar.hidden = keys.length === 0;
-    show(
+    refresh(
       this.bar,
       keys.length > 0 && [
         el("b", { role: "status" }, `${many(keys.length, this.noun)} selected`),

@@ -6,7 +6,8 @@
  * @module
  */
 import { get, part } from "../api.js";
-import { card, el, empty, keepingFocus, loading, select, show } from "../parts/dom.js";
+import { card, el, empty, loading, select, show } from "../parts/dom.js";
+import { keepingPlace } from "../parts/place.js";
 import { clock, span } from "../parts/format.js";
 import { marksOf, placesOf } from "./axis.js";
 import { GroupBranch } from "./group_branch.js";
@@ -107,7 +108,7 @@ export class TimelineCard {
 
   /** @param {() => unknown} change */
   #draw(change) {
-    keepingFocus(this.node, change);
+    keepingPlace(this.node, change);
     this.#place();
     const heads = this.#rows.map(({ head }) => head);
     this.#enterAt(
