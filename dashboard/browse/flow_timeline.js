@@ -2,7 +2,7 @@
  * FlowTimeline: when the jobs of a flow waited and ran, on one scale.
  * @module
  */
-import { get } from "../api.js";
+import { get, part } from "../api.js";
 import { el } from "../parts/dom.js";
 import { span } from "../parts/format.js";
 
@@ -12,16 +12,33 @@ import { span } from "../parts/format.js";
 
 /** Jobs that are read, the latest ones: they come with their payloads. */
 export const TIMED_MAX = 200;
+/** Each of these takes a request. */
+const EARLIER_MAX = 20;
 
 /**
- * The latest jobs of a flow, by their ids.
- * @param {string} flowId
+ * The latest jobs of a flow, by their ids, and earlier ones that it counts as failed: they may have been retried.
+ * @param {api.Flow} flow
  * @param {AbortSignal} signal
  * @returns {Promise<Map<string, api.Job>>}
  */
-export async function readTimedJobs(flowId, signal) {
-  const { jobs } = await get("/jobs", { flowId, limit: TIMED_MAX }, signal);
-  return new Map(jobs.map((job) => [job.id, job]));
+export async function readTimedJobs(flow, signal) {
+  const { jobs, cursor } = await get("/jobs", { flowId: flow.id, limit: TIMED_MAX }, signal);
+  const timed = new Map(jobs.map((job) => [job.id, job]));
+  const earlier = cursor === null
+    ? []
+    : flow.jobs.flatMap(({ state, jobId }) =>
+      state === "failed" && jobId !== null && !timed.has(jobId) ? jobId : []
+    );
+  await Promise.all(
+    earlier.slice(0, EARLIER_MAX).map(async (id) => {
+      try {
+        timed.set(id, await get(`/job/${part(id)}`, {}, signal));
+      } catch (error) {
+        if (error.status !== 404) throw error;
+      }
+    }),
+  );
+  return timed;
 }
 
 /**

@@ -161,9 +161,8 @@ function row(alert, load) {
       count(alert.count),
       moment(alert.resolvedAt ?? alert.openedAt),
       told.length === 0 ? el("span", { class: "muted" }, "Nobody") : told,
-      [
+      alert.status === "firing" && [
         button("Silence…", quiet, { "aria-label": `Silence ${id}`, needs: "write" }),
-        alert.status === "firing" &&
         button("Close…", () => close(alert, load), { "aria-label": `Close ${id}`, needs: "write" }),
       ],
     ],

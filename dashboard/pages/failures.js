@@ -62,6 +62,12 @@ const VIEWS = {
 };
 /** @type {import("../parts/job_actions.js").Command[]} */
 const GROUP_COMMANDS = ["retry", "run", "accept", "cancel", "dismiss", "restore"];
+const GROUP_SUFFIXES = {
+  failed: "",
+  dismissed: "~dismissed",
+  held: "~held",
+  retrying: "~retrying",
+};
 const GROUP_COLUMNS = [
   { label: "Error", kind: "lead full fill" },
   { label: "Jobs", kind: "num" },
@@ -301,6 +307,7 @@ export function failurePage(page) {
   const buttons = el("div", { class: "row" });
   const head = page.head("Failure", buttons);
   const about = el("div", {}, loading(3));
+  const gone = el("div", {}, loading(2));
   const load = async () => {
     try {
       const { total } = await get("/jobs/matches", { failure: id }, page.signal);
@@ -309,6 +316,7 @@ export function failurePage(page) {
       const suffix = isWhole ? " all" : " matching";
       refresh(buttons, group && actions([group], (work) => list.after(work), { suffix, filter }));
       refresh(about, group && groupCard(group));
+      refresh(gone, group ? loading(2) : await whereabouts(id, page.signal));
     } catch (error) {
       if (!page.signal.aborted) showFailure(about, error, load);
     }
@@ -330,11 +338,7 @@ export function failurePage(page) {
         needs: "write values",
       }),
     ],
-    none: () =>
-      empty(
-        isWhole ? "No job is left with this error" : "No job matches",
-        link("/failures", "Back to the inbox"),
-      ),
+    none: () => isWhole ? gone : empty("No job matches", inboxLink()),
     changed: load,
   });
   const bar = el(
@@ -345,6 +349,32 @@ export function failurePage(page) {
   );
   show(page.view, crumb("/failures", "Failures"), head, about, bar, list.node);
   page.every(EVERY_MS, load);
+}
+
+function inboxLink() {
+  return link("/failures", "Back to the inbox");
+}
+
+/**
+ * What stands in place of an empty group's jobs. Those that were dismissed, restored or retried may be in another
+ * group of the same error.
+ * @param {string} id
+ * @param {AbortSignal} signal
+ */
+async function whereabouts(id, signal) {
+  const error = id.split("~", 2).join("~");
+  const links = await Promise.all(
+    Object.entries(GROUP_SUFFIXES).map(async ([kind, suffix]) => {
+      const failure = error + suffix;
+      const total = failure === id ? 0 : (await get("/jobs/matches", { failure }, signal)).total;
+      const text = `Show ${many(total, `${kind} job`)}`;
+      return total > 0 && [link(`/failures/${part(failure)}`, text), " · "];
+    }),
+  );
+  const title = links.some(Boolean)
+    ? "The jobs with this error are listed elsewhere"
+    : "No job is left with this error";
+  return empty(title, links, inboxLink());
 }
 
 /**

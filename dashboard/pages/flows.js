@@ -26,19 +26,27 @@ import {
   toast,
 } from "../parts/dom.js";
 import { keepingPlace } from "../parts/place.js";
-import { graph, legend } from "../parts/flow_graph.js";
+import { colourOf, graph, legend } from "../parts/flow_graph.js";
 import { count, fullMoment, many, moment, span } from "../parts/format.js";
 import { readTimedJobs, TIMED_MAX, timelineCells } from "../browse/flow_timeline.js";
 import { errorText } from "../parts/job_error.js";
 import { excerpt } from "../parts/job_list.js";
+import { stateOf } from "../parts/job_waits.js";
 import { Zoom } from "../browse/zoom.js";
-import { paced } from "../history/pace.js";
+import { pausedUntil } from "../history/pace.js";
 
 /** @import * as api from "../api_types.ts" */
 /** @import { Page } from "../app.js" */
 
+/**
+ * A flow records only that a job was created and how it ended, and not what a later retry made of it. `shown` is the
+ * job's own state, where that was read.
+ * @typedef {api.FlowJob & {shown: string}} ShownJob
+ */
+
 const LIMIT = 50;
 const EVERY_MS = 3_000;
+const ENDS = ["completed", "failed", "cancelled"];
 const STATES = ["running", "completed", "failed", "cancelling", "cancelled"];
 
 /** @param {Page} page */
@@ -121,21 +129,30 @@ function flowsTable(flows) {
 export function flowPage(page) {
   const [id] = page.params;
   const zoom = new Zoom();
-  /** @type {number[] | null} */
+  /** @type {string | null} */
   let drawn = null;
   /** @type {Map<string, api.Job>} */
   let timed = new Map();
-  const readTimes = async () => timed = await readTimedJobs(id, page.signal);
-  const readTimesAtPace = paced(readTimes);
+  /** The flow as it was when its jobs were read. @type {api.Flow | undefined} */
+  let timedFlow;
+  let nextMs = 0;
   const load = async () => {
     try {
       const flow = await get(`/flow/${part(id)}`, {}, page.signal);
-      if (flow.endedAt !== null && drawn?.[0] === flow.version) return;
-      await (flow.endedAt === null ? readTimesAtPace() : readTimes());
-      const versions = [flow, ...timed.values()].map(({ version }) => version);
-      if (versions.join() === drawn?.join()) return;
-      drawn = versions;
-      draw(page, flow, { timed, load, zoom });
+      const beganMs = Date.now();
+      if (flow.jobs.length <= LIMIT || flow.state !== timedFlow?.state || beganMs >= nextMs) {
+        [timed, timedFlow] = [await readTimedJobs(flow, page.signal), flow];
+        nextMs = pausedUntil(beganMs);
+      }
+      const jobs = flow.jobs.map((job, at) => {
+        const run = job.state === timedFlow?.jobs[at]?.state && timed.get(job.jobId ?? "");
+        return { ...job, shown: run && !run.upfront?.waiting ? stateOf(run) : job.state };
+      });
+      const runs = [...timed.values()].map(({ version, waiting }) => [version, waiting]);
+      const now = JSON.stringify([flow.version, flow.warnings, runs]);
+      if (now === drawn) return;
+      drawn = now;
+      draw(page, flow, { jobs, timed, load, zoom });
     } catch (error) {
       drawn = null;
       if (!page.signal.aborted) showFailure(page.view, error, load);
@@ -148,20 +165,21 @@ export function flowPage(page) {
 /**
  * @param {Page} page
  * @param {api.Flow} flow
- * @param {{timed: Map<string, api.Job>, load: () => unknown, zoom: Zoom}} options
+ * @param {{jobs: ShownJob[], timed: Map<string, api.Job>, load: () => unknown, zoom: Zoom}} options
  */
-function draw(page, flow, { timed, load, zoom }) {
+function draw(page, flow, { jobs, timed, load, zoom }) {
   const head = page.head(flow.id, actions(flow, load));
   head.children[0].after(badge(flow.state));
   head.prepend(crumb("/flows", "Flows"));
-  const { counts } = flow;
+  const counts = Map.groupBy(jobs, ({ shown }) => shown);
   const details = facts([
-    ["Jobs", count(counts.total)],
-    ["Completed", count(counts.completed)],
-    ["Active", count(counts.active)],
-    ["Waiting", count(counts.waiting)],
-    ["Failed", count(counts.failed)],
-    ["Cancelled, skipped", `${count(counts.cancelled)}, ${count(counts.skipped)}`],
+    ["Jobs", count(jobs.length)],
+    ...[...counts].sort(([one], [other]) => one.localeCompare(other)).map((
+      [state, { length }],
+    ) => /** @type {[string, string]} */ ([
+      state[0].toUpperCase() + state.slice(1),
+      count(length),
+    ])),
     ["Created", fullMoment(flow.createdAt)],
     ["Ended", flow.endedAt && fullMoment(flow.endedAt)],
     ["Took", flow.endedAt && span(Date.parse(flow.endedAt) - Date.parse(flow.createdAt))],
@@ -176,18 +194,18 @@ function draw(page, flow, { timed, load, zoom }) {
       "div",
       { class: "stack" },
       card("Details", { aside: link(`/jobs?flowId=${part(flow.id)}`, "Show jobs") }, details),
-      graphCard(flow, zoom),
-      jobsCard(flow, timed),
+      graphCard(jobs, zoom),
+      jobsCard(flow, jobs, timed),
     );
   keepingPlace(page.view, () => show(page.view, head, body()));
 }
 
 /**
- * @param {api.Flow} flow
+ * @param {ShownJob[]} jobs
  * @param {Zoom} zoom
  */
-function graphCard({ jobs }, zoom) {
-  const drawing = graph(jobs);
+function graphCard(jobs, zoom) {
+  const drawing = graph(jobs.map((job) => ({ ...job, state: job.shown })));
   if (!(drawing instanceof SVGSVGElement)) return card("Graph", {}, drawing);
   const aside = el("div", { class: "row" }, legend(jobs), zoom.controls);
   return card("Graph", { aside }, zoom.draw(drawing));
@@ -195,9 +213,10 @@ function graphCard({ jobs }, zoom) {
 
 /**
  * @param {api.Flow} flow
+ * @param {ShownJob[]} jobs
  * @param {Map<string, api.Job>} timed
  */
-function jobsCard(flow, timed) {
+function jobsCard(flow, jobs, timed) {
   const columns = [
     { label: "Key", kind: "lead" },
     { label: "State", kind: "bare" },
@@ -206,18 +225,24 @@ function jobsCard(flow, timed) {
     { label: "Timeline", kind: "full bare" },
     { label: "Duration", kind: "num" },
   ];
-  const rows = flow.jobs.map((job) => {
+  const rows = jobs.map((job) => {
     const href = job.jobId === null ? null : `/jobs/${part(job.jobId)}`;
     const run = job.jobId === null ? undefined : timed.get(job.jobId);
     const error = job.error ?? run?.error;
     const cells = [
       href === null ? job.key : link(href, job.key),
-      badge(job.state, job.state === "active" ? "running" : job.state),
-      [job.name, error && excerpt(errorText(error), { kind: "error" })],
+      badge(job.shown, colourOf(job.shown)),
+      [
+        job.name,
+        error && excerpt(errorText(error), { kind: "error" }),
+        run?.waiting && excerpt(run.waiting.detail, {}),
+        ENDS.includes(job.state) && job.shown !== job.state &&
+        excerpt(`The flow still counts it as ${job.state}`, {}),
+      ],
       job.dependsOn.map(({ key }) => key).join(", ") || "–",
       ...timelineCells(run, flow),
     ];
-    return { href, cells };
+    return { href, key: job.key, cells };
   });
   const aside = rows.length > TIMED_MAX && el("span", {}, `Timings of the latest ${TIMED_MAX}`);
   return card("Jobs", { aside }, table("Jobs of the flow", columns, rows));

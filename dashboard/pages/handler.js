@@ -31,6 +31,7 @@ import { dueAt, stateBadge, waitSummary } from "../parts/job_waits.js";
 import { livePauseNotes } from "../parts/pause_notes.js";
 import { pauseButton } from "../parts/pauses.js";
 import {
+  fallbackQueues,
   handlerPath,
   problemNote,
   problemsOf,
@@ -97,8 +98,7 @@ export function handlerPage(page) {
         get("/handlers", {}, page.signal),
         get("/workers", {}, page.signal),
       ]);
-      const serving = workers.filter(({ handlers }) => handlers.some((one) => one.name === name));
-      refresh(about, aboutCards(name, loaded, serving.length), warningsCard(loaded, filter));
+      refresh(about, aboutCards(name, loaded, workers), warningsCard(loaded, filter));
       refresh(jobs, await Promise.all([runsCard(page, filter), waitingCard(page, filter)]));
     } catch (error) {
       if (page.signal.aborted) return;
@@ -139,7 +139,7 @@ function tilesOf(total) {
 /**
  * @param {string} name
  * @param {api.Handlers} loaded
- * @param {number} workers how many connected workers have the handler
+ * @param {readonly api.Worker[]} workers
  */
 function aboutCards(name, loaded, workers) {
   const problems = problemsOf(name, loaded).map((one) => problemNote(one, loaded.node));
@@ -147,8 +147,16 @@ function aboutCards(name, loaded, workers) {
   /** @param {string} text */
   const note = (text) => el("p", { class: "note wrap" }, text);
   if (handler === undefined) {
-    if (workers > 0) {
-      return [problems, el("p", {}, "Runs in ", link("/workers", many(workers, "worker")), ".")];
+    const { length } = workers.filter(({ handlers }) => handlers.some((one) => one.name === name));
+    if (length > 0) {
+      return [problems, el("p", {}, "Runs in ", link("/workers", many(length, "worker")), ".")];
+    }
+    const queues = name.startsWith("orrery.") ? [] : fallbackQueues(workers);
+    if (queues.length > 0) {
+      const where = `${queues.length === 1 ? "the queue" : "the queues"} ${queues.join(", ")}`;
+      const text =
+        ` runs its jobs in ${where}. In other queues, they wait until a node or a worker has the handler.`;
+      return [problems, el("p", {}, "The fallback of a ", link("/workers", "worker"), text)];
     }
     if (problems.length > 0 || name.startsWith("orrery.")) return problems;
     return note(

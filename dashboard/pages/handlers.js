@@ -66,16 +66,22 @@ export function handlersPage(page) {
   const { picker, problem, load } = followHistory(page, {
     query: { by: "name", queue },
     draw: async ({ groups }) => {
-      const [loaded, { workers }] = await Promise.all([
+      const [loaded, { workers, unserved }] = await Promise.all([
         get("/handlers", {}, page.signal),
         get("/workers", {}, page.signal),
       ]);
       const remote = new Set(workers.flatMap(({ handlers }) => handlers.map(({ name }) => name)));
+      const fallback = fallbackQueues(workers).filter((one) => one === (queue ?? one));
+      /** @param {string} name */
+      const placeOf = (name) => {
+        if (namesOf(loaded).includes(name) || name.startsWith("orrery.")) return null;
+        if (remote.has(name)) return "in workers";
+        const isServed = fallback.length > 0 && !unserved.some((one) => one.name === name);
+        return isServed ? `by a fallback in ${fallback.join(", ")}` : null;
+      };
       /** @param {string} name */
       const noteOf = (name) => [
-        remote.has(name) && !namesOf(loaded).includes(name)
-          ? el("span", { class: "tag" }, "in workers")
-          : statusBadge(name, loaded),
+        placeOf(name) ? el("span", { class: "tag" }, placeOf(name)) : statusBadge(name, loaded),
         replayWarningsOf(loaded, { name, queue }).length > 0 && badge("replay warning", "warning"),
       ];
       const idle = new Set(queue === undefined ? [...namesOf(loaded), ...remote] : []);
@@ -104,6 +110,14 @@ function namesOf({ handlers, problems }) {
 function coming({ loading: files }) {
   return files.length > 0 &&
     el("p", { class: "note wrap" }, `Still being loaded: ${files.join(", ")}`);
+}
+
+/**
+ * The queues in which a worker takes jobs of any name.
+ * @param {readonly api.Worker[]} workers
+ */
+export function fallbackQueues(workers) {
+  return [...new Set(workers.flatMap(({ fallback, queues }) => fallback && queues || []))].sort();
 }
 
 /**

@@ -28,7 +28,7 @@ import {
 } from "../parts/dom.js";
 import { count, many } from "../parts/format.js";
 import { pauseNotes } from "../parts/pause_notes.js";
-import { lengthField, pauseAllButton } from "../parts/pauses.js";
+import { lengthField, pauseAllButton, resumedText } from "../parts/pauses.js";
 import { Tenants } from "../parts/tenants.js";
 import { filterOfState } from "../browse/job_query.js";
 import { countOfState } from "../browse/state_tabs.js";
@@ -217,7 +217,7 @@ function changes(settings, tenants, load) {
   const resume = () =>
     act(
       () => call("PUT", `/queue/${part(name)}`, { body: { paused: false } }),
-      `${name} is resumed`,
+      resumedText,
       load,
     );
   const needs = "admin";

@@ -283,7 +283,7 @@ function draw(page, { schedule, next, runs, ledger, load }) {
       el(
         "div",
         { class: "columns" },
-        card("Next runs", { aside: el("span", {}, schedule.timezone) }, firesList(next)),
+        card("Next runs", { aside: el("span", {}, schedule.timezone) }, nextRuns(schedule, next)),
         schedule.job
           ? card("Last runs", {}, runsTable(runs, schedule))
           : card("Graph", {}, planGraph(schedule.flow ?? {})),
@@ -292,6 +292,16 @@ function draw(page, { schedule, next, runs, ledger, load }) {
       templateCard(schedule),
     ),
   );
+}
+
+/**
+ * The API lists the times of the rule, also during a pause.
+ * @param {api.Schedule} schedule
+ * @param {api.ScheduleNext["next"]} times
+ */
+function nextRuns({ state }, times) {
+  if (state === "paused") return empty("No runs until it is resumed");
+  return firesList(state === "ended" ? [] : times);
 }
 
 /**
@@ -426,7 +436,7 @@ function switches(schedule, load) {
       ? button("Resume", () => act(() => post(`${path}/resume`), "Resumed", load), {
         needs: "write",
       })
-      : button("Pause…", pause, { needs: "write" }),
+      : schedule.state !== "ended" && button("Pause…", pause, { needs: "write" }),
     button("Backfill…", () => backfill(schedule, load), { needs: "write" }),
     isDeclared(schedule) ? null : button("Delete…", remove, { kind: "danger", needs: "write" }),
   ];

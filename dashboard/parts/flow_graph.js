@@ -12,7 +12,7 @@ import { el, empty, svg } from "./dom.js";
 
 /** @import * as api from "../api_types.ts" */
 
-/** @typedef {Omit<api.FlowJob, "state"> & {state: api.FlowNodeState | "planned"}} DrawnJob */
+/** @typedef {Omit<api.FlowJob, "state"> & {state: string}} DrawnJob */
 /** @typedef {{from: Place, onFailure: api.FlowPolicy}} Line */
 /**
  * The box of a job or, without one, where a line passes a layer.
@@ -69,6 +69,14 @@ export function graph(jobs) {
     edges,
     places.map((place) => place.job && box(place.job, place)),
   );
+}
+
+/**
+ * The class of a state's colour. An active job need not be running.
+ * @param {string} state
+ */
+export function colourOf(state) {
+  return { active: "pending", held: "retrying" }[state] ?? state;
 }
 
 /**
@@ -177,7 +185,6 @@ function edge(from, to, onFailure) {
 function box(job, { x, y }) {
   /** @param {string} text */
   const cut = (text) => shorten(text, KEY_CHARS);
-  const kind = job.state === "active" ? "running" : job.state;
   const shapes = [
     svg("title", {}, `${job.key}: ${job.name}, ${job.state}`),
     svg("rect", { width: BOX.width, height: BOX.height, rx: 8 }),
@@ -185,7 +192,7 @@ function box(job, { x, y }) {
     svg("text", { x: 28, y: 21 }, cut(job.key)),
     svg("text", { class: "sub", x: 28, y: 37 }, cut(`${job.state} · ${job.name}`)),
   ];
-  const group = { class: kind, transform: `translate(${x},${y})` };
+  const group = { class: colourOf(job.state), transform: `translate(${x},${y})` };
   return job.jobId === null ? svg("g", group, shapes) : svg("a", {
     ...group,
     href: `#/jobs/${part(job.jobId)}`,

@@ -82,26 +82,41 @@ export function resumeButton(pause, load) {
     ? "admin cluster"
     : "admin";
   const label = name === null ? namespace ?? "all" : `${kind} ${nameOf(pause)}`;
-  return button("Resume", () => act(() => resume(pause), "Resumed", load), {
+  return button("Resume", () => act(() => resume(pause), (said) => said, load), {
     needs,
     "aria-label": `Resume ${label}${pause.cooldown ? " from its cooldown" : ""}`,
   });
 }
 
 /**
+ * Resolves with what to tell the user.
  * @param {api.Pause} pause
- * @returns {Promise<unknown>}
  */
-function resume({ kind, name, namespace, cooldown }) {
+async function resume({ kind, name, namespace, cooldown }) {
+  const within = namespace === null ? {} : { namespace };
   if (cooldown !== undefined) {
     const body = { for: 0, ...(kind === "tenant" && name !== null && { key: name }) };
-    return call("PUT", `/queue/${part(cooldown.queue)}/cooldown`, { body });
+    await call("PUT", `/queue/${part(cooldown.queue)}/cooldown`, { body });
+  } else if (name === null) await post("/queues/resume", within);
+  else if (kind === "worker") await post("/workers/resume", { id: name });
+  else if (kind === "queue") {
+    return resumedText(await call("PUT", `/queue/${part(name)}`, { body: { paused: false } }));
+  } else {
+    await post(kind === "handler" ? "/handlers/resume" : "/tenants/resume", { name, ...within });
   }
-  const within = namespace === null ? {} : { namespace };
-  if (name === null) return post("/queues/resume", within);
-  if (kind === "queue") return call("PUT", `/queue/${part(name)}`, { body: { paused: false } });
-  if (kind === "worker") return post("/workers/resume", { id: name });
-  return post(kind === "handler" ? "/handlers/resume" : "/tenants/resume", { name, ...within });
+  return "Resumed";
+}
+
+/**
+ * What has come of ending a queue's own pause.
+ * @param {api.Queue} queue
+ */
+export function resumedText({ name, pausedBy, cooldownUntil }) {
+  if (pausedBy !== undefined) {
+    const all = pausedBy === "*" ? "all queues" : `the queues of ${pausedBy.slice(0, -2)}`;
+    return `${name} stays paused until ${all} are resumed`;
+  }
+  return cooldownUntil ? `${name} stays paused until its cooldown ends` : `${name} is resumed`;
 }
 
 /**

@@ -12,9 +12,10 @@
  * `start`: for its due time, its flow or a slot. `postponed`: for its new due time and a slot. `retry`: for its backoff,
  * and for a slot unless that follows by itself. `ended`: the same, or it had ended until somebody retried it.
  * `unknown`: no other row explains that time. `replaced`: the same, and a rerun or retry may have taken its rows away.
- * `dropped`: it lies before the attempts that the job still has.
+ * `dropped`: it lies before the attempts that the job still has. `children`: it had given up, and its end waited
+ * for a child that may be held.
  * @typedef {"slot" | "delay" | "flow" | "start" | "postponed" | "retry" | "ended" | "unknown" | "replaced" |
- *   "dropped" | "held"} Cause
+ *   "dropped" | "held" | "children"} Cause
  */
 /** @typedef {{cause: Cause, fromMs: number, toMs: number | null}} Idle `toMs` is null while it lasts */
 /** @typedef {Pick<Idle, "fromMs" | "toMs">} Span */
@@ -153,6 +154,8 @@ function betweenAttempts(job, { entries }, nowMs) {
       .reduce((one, other) => Math.min(one, other), msOf(next) ?? Infinity);
     const times = { fromMs, toMs: toMs === Infinity ? null : toMs };
     if (job.heldSince && times.toMs === null) return [{ cause: "held", ...times }];
+    const isLast = at === attempts.length - 1 && state !== "running";
+    if (isLast && isEndDeferred(job)) return [{ cause: "children", ...times }];
     if (attempt.outcome === "cancelled" || attempt.number <= spentBeforeRetry) {
       return untilDue({ cause: "ended", ...times }, job, nowMs);
     }
@@ -161,6 +164,14 @@ function betweenAttempts(job, { entries }, nowMs) {
       ? [{ cause: "postponed", ...times }]
       : untilDue({ cause: "delay", ...times }, job, nowMs);
   });
+}
+
+/**
+ * Whether the job has waited for its children since its last attempt. Such a job is due again when it ends.
+ * @param {api.Job} job
+ */
+function isEndDeferred({ waiting, hasWaited, runAt, finishedAt }) {
+  return waiting?.reason === "held-child" || hasWaited && runAt === finishedAt;
 }
 
 /**

@@ -34,6 +34,10 @@ const CAUSES = {
     "The job waited for its next attempt. Unless a wait for a slot follows, this includes that wait.",
   ],
   held: ["while it is held", "The job waits for a person, or for code that fits its history."],
+  children: [
+    "for its children",
+    "The job has given up, and ends when its children have ended, because one of them may be held.",
+  ],
   ended: [
     "before a retry",
     "The job had ended until it was retried, or it waited for its next attempt.",

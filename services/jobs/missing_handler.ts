@@ -2,7 +2,7 @@
  * MissingHandler: why nobody here has the handler that a job waits for, and what would help.
  *
  * Intuition: three things go wrong. The handler's file cannot be used: then its own problem is the answer. The name is
- * misspelled: then the nearest one that is loaded is. Or the file is not here yet.
+ * misspelled: then the nearest one that is loaded is. Or its worker is not running, or its file is not here yet.
  *
  * What is said is of one node: others may have other files.
  * @module
@@ -55,7 +55,7 @@ function explainMissingHandler(
   const nearest = nearestName(name, handlers.map((handler) => handler.name));
   const meant = nearest === undefined ? "" : `; did you mean "${nearest}"?`;
   const coming = loading.length === 0 ? "" : `; still being loaded: ${loading.join(", ")}`;
-  return `no handler named "${name}" is loaded on node ${node}${
-    meant || "; the job runs once the handler is deployed"
+  return `no node or connected worker has the handler "${name}"${
+    meant || "; the job runs once a worker with it connects, or a node loads it"
   }${coming}`;
 }

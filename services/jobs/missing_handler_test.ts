@@ -25,11 +25,11 @@ Deno.test("missingHandlerExplainer() names the file that is to be mended, or the
   assert.equal(said("refund"), 'handler "refund" cannot be loaded on node a: pay.ts: syntax error');
   assert.match(
     said("sendInvoice") ?? "",
-    /"sendInvoice" is loaded on node a; did you mean "send-invoice"\?/,
+    /"sendInvoice"; did you mean "send-invoice"\?/,
   );
   assert.match(
     said("report") ?? "",
-    /no handler named "report" is loaded on node a; the job runs once/,
+    /no node or connected worker has the handler "report"; the job runs once a worker/,
   );
   assert.match(said("echo") ?? "", /node a has it, but does not run jobs/);
   const loading = missingHandlerExplainer(

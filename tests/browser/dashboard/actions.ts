@@ -211,7 +211,7 @@ async function triages({ page, url }: Visit): Promise<void> {
   assert.deepEqual(await violations(page), []);
   await page.getByRole("button", { name: "Restore 1…" }).click();
   await page.getByRole("button", { name: "Restore it" }).click();
-  await page.getByText("No job is left with this error").waitFor();
+  await page.getByRole("link", { name: "Show 1 failed job" }).waitFor();
   const json = { jobs: [], cursor: "more", previous: null };
   await page.route(/search=endless&limit=50$/, (route) => route.fulfill({ json }));
   await page.route(/cursor=more/, () => {});
