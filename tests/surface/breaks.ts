@@ -1,5 +1,5 @@
 /**
- * Breaks: what this version lacks of the previous release's surface on purpose. The changelog has the steps for users.
+ * Breaks: what this version lacks of the previous release's surface on purpose. docs/upgrades.md has users' steps.
  * @module
  */
 import assert from "node:assert/strict";
