@@ -25,7 +25,8 @@ export type FlowCreation =
     readonly record: FlowRecord;
     readonly warnings?: readonly string[];
   }
-  | { readonly kind: "key-reused"; readonly id: string }
+  /** `id`: of the flow that has the key; absent: the caller may not see it. */
+  | { readonly kind: "key-reused"; readonly id?: string }
   /** Nothing was made, because it may have run already (`mayBeDeleted`). */
   | { readonly kind: "untraceable"; readonly id: string }
   /** There is a flow of that id, or jobs of an earlier one; `why` is for people. */
