@@ -27,7 +27,7 @@ export const FLAGS: readonly Flag[] = [
   }),
   flag("defaults", "NAME", {
     field: ["defaults"],
-    about: "0.10: a timeout of ten minutes, which each stored step restarts",
+    about: "deprecated; 0.10 sets handlers.idleTimeout to ten minutes",
   }),
   flag("id", "NAME", { field: ["node", "id"], about: "the node's name (default: it chooses one)" }),
   flag("http", "HOST:PORT", {

@@ -19,7 +19,7 @@ export interface FieldReference {
 const SECTIONS: Readonly<Record<string, readonly string[]>> = {
   "Node and cluster: ports, roles and slots": ["node", "cluster"],
   "Store and shards": ["store", "shards"],
-  "Handlers and sandboxes": ["handlers", "defaults", "executors"],
+  "Handlers and sandboxes": ["handlers", "executors"],
   "Workers and jobs": ["workers", "jobs"],
   "Queues: concurrency and rate limits": ["queues", "tenants"],
   "Schedules": ["calendars", "schedules"],
@@ -39,7 +39,7 @@ export function schemaFileText(): string {
 
 type Schema = Readonly<Record<string, unknown>>;
 
-/** Every field, in the schema's order. */
+/** Every field that isn't deprecated, in the schema's order. */
 export function fieldReferences(): FieldReference[] {
   return walk(configJsonSchema(), "");
 }
@@ -67,6 +67,7 @@ function tableOf(fields: readonly FieldReference[]): string {
 }
 
 function walk(schema: Schema, path: string): FieldReference[] {
+  if (schema["deprecated"] === true) return [];
   if (typeof schema["description"] === "string") {
     return [referenceOf(schema, path), ...inside(schema, path)];
   }

@@ -37,3 +37,9 @@ Deno.test("referenceSections() lists each field once, under the heading of its s
   const section = page.split("\n### ").find((text) => text.includes("| `shards` |"));
   assert.match(section!, /^Store and shards\n\n\| Field /);
 });
+
+Deno.test("the reference leaves out the fields that only programs of 0.10.0 have", () => {
+  const listed = new Set(fieldReferences().map(({ path }) => path));
+  const old = ["defaults", "handlers.strict", "handlers.dropLateResults"];
+  assert.deepEqual(old.filter((path) => listed.has(path)), []);
+});

@@ -37,6 +37,7 @@ const defaultsName = z.enum([DEFAULTS], { error: ({ input }) => defaultsRule(inp
 const defaults = field(defaultsName.nullable().default(null), {
   description:
     'Sets `handlers.idleTimeout` to "10m", unless you set that yourself. It is refused beside `handlers.timeout`.',
+  deprecated: true,
 });
 
 function timeLimit() {
@@ -193,6 +194,7 @@ const handlers = z.strictObject({
   }),
   strict: field(z.literal(true, STRICT_RULE).default(true), {
     description: "Has no effect, because every handler is strict.",
+    deprecated: true,
   }),
   timeout: field(timeLimit(), {
     description: "The timeout of the folder's handlers that don't set one.",
@@ -206,6 +208,7 @@ const handlers = z.strictObject({
   }),
   dropLateResults: field(z.literal(true, LATE_RESULTS_RULE).optional(), {
     description: "Has no effect, because late results that may be incomplete are always dropped.",
+    deprecated: true,
   }),
 }).prefault({}).transform(({ timeout, idleTimeout, ...rest }) => ({
   ...rest,

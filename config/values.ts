@@ -16,6 +16,8 @@ export interface FieldNotes {
   readonly unit?: string;
   /** How it depends on other fields. */
   readonly relation?: string;
+  /** Accepted for the sake of existing files, and left out of the manual. */
+  readonly deprecated?: true;
 }
 
 /** `schema` with its notes: they end up in `docs/reference/configuration.md` and in the JSON Schema. */
