@@ -161,6 +161,7 @@ async function momentsOfNote({ timezone: timeZone = "UTC", exclude }, fromMs) {
     (exclude?.calendars ?? []).map((name) => get(`/calendar/${part(name)}`)),
   );
   const days = [exclude, ...calendars].flatMap((one) => one?.dates ?? []).sort()
-    .map((date) => Date.parse(date.slice(0, 10))).filter((ms) => ms > fromMs - DAY_MS);
+    .map((date) => Date.parse(date.slice(0, 10)))
+    .filter((ms) => ms > fromMs - DAY_MS && ms < fromMs + AHEAD_MS);
   return [...changes, ...days.slice(0, 3).map((ms) => Math.max(fromMs, ms - offset(ms)))];
 }

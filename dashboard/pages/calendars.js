@@ -128,10 +128,14 @@ export function calendarPage(page) {
  * @param {api.SchedulePage} users
  */
 function schedulesCard(name, { schedules, cursor }) {
-  const links = schedules.map(({ id }) => link(`/schedules/${part(id)}`, id, { class: "tag" }));
+  const links = schedules.map(({ id }, at) => [at > 0 && ", ", link(`/schedules/${part(id)}`, id)]);
   const aside = cursor !== null && link(`/schedules?calendar=${part(name)}`, "Find all");
   const none = cursor === null && el("span", { class: "muted" }, "None");
-  return card("Schedules that exclude it", { aside }, el("p", {}, links.length > 0 ? links : none));
+  return card(
+    "Schedules that exclude it",
+    { aside },
+    el("p", { class: "wrap" }, links.length > 0 ? links : none),
+  );
 }
 
 /**

@@ -329,7 +329,7 @@ export function failurePage(page) {
       link(`/jobs/${part(job.id)}`, job.id),
       [
         !job.valuesHidden && excerpt(JSON.stringify(job.payload), { search, kind: "mono strong" }),
-        excerpt(errorText(job.error), { search }),
+        excerpt(errorText(job.error), { search, kind: "error" }),
       ],
       job.latestAttempt,
       moment(job.finishedAt ?? job.heldSince ?? job.attempts.at(-1)?.finishedAt ?? null),

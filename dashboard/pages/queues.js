@@ -54,7 +54,7 @@ const COLUMNS = [
   { label: "State", kind: "bare" },
   { label: "Last hour", kind: "full bare" },
   ...STATES.map((state) => ({ label: state[0].toUpperCase() + state.slice(1), kind: "num" })),
-  { label: "Limits", kind: "full" },
+  { label: "Limits", kind: "wrap" },
   { label: "Change", kind: "full bare" },
 ];
 

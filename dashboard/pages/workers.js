@@ -28,13 +28,11 @@ const EVERY_MS = 3_000;
 /** The running jobs that are shown: those that have run longest. */
 const JOBS_MAX = 100;
 const WORKER_COLUMNS = [
-  { label: "Worker", kind: "lead" },
+  { label: "Worker", kind: "lead wrap" },
   { label: "State", kind: "bare" },
-  { label: "Host" },
   { label: "Failed in 10 min" },
-  { label: "Library" },
   { label: "Handlers", kind: "wrap" },
-  { label: "Queues" },
+  { label: "Queues", kind: "wrap" },
   { label: "Running", kind: "num" },
   { label: "Connected" },
   { label: "Change", kind: "full bare" },
@@ -132,13 +130,14 @@ function workerRow(worker, load) {
   return {
     key: id,
     cells: [
-      nameOf(worker),
+      [
+        nameOf(worker),
+        el("div", { class: "excerpt whole" }, [host, sdk].filter(Boolean).join(" · ")),
+      ],
       worker.paused && state === "working"
         ? badge("paused")
         : badge(state, state === "working" ? "alive" : "draining"),
-      host ?? "–",
       failedAttempts(worker),
-      sdk ?? "–",
       el(
         "span",
         {},

@@ -121,7 +121,9 @@ function remedy(
   { waiting, workers, withinMs }: Backlog & { readonly withinMs: number },
 ): string | null {
   if (waiting === null || trend === "paused") return null;
-  if (capacityFactor === null) return `The first job waits: ${waiting.detail.replace(/\.$/, "")}.`;
+  if (capacityFactor === null) {
+    return `The first job waits: ${waiting.detail.replace(/[^.?]$/, "$&.")}`;
+  }
   if (capacityFactor <= 1) return null;
   const needed = workersNeeded === null
     ? `${capacityFactor} times the slots`

@@ -166,7 +166,8 @@ async function takesEveryTab({ page, url, client }: Visit): Promise<void> {
 }
 
 async function showsErrors({ page, url, client }: Visit): Promise<void> {
-  const message = "POST https://api.payments.example/v2/customers/1187/charges answered HTTP 503";
+  const message =
+    "POST https://api.payments.example/v2/customers/cus_9f8e7d6c5b4a3f2e/charges answered HTTP 503";
   const { id } = await client.submit({
     name: "throws",
     queue: "billing.invoices.europe-west",

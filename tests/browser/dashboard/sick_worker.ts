@@ -18,7 +18,7 @@ export async function findsSickWorker({ page, complaints, url }: Visit): Promise
   await sees("workers", "6 of 6");
   await page.getByRole("table", { name: "On probation" }).getByText("9f8e7d6c").waitFor();
   const first = page.getByRole("row").filter({ hasText: "-host" }).first();
-  assert.match(await first.innerText(), /sick-host\s+failing/);
+  assert.match(await first.innerText(), /sick-host\s+working\s+failing/);
   await first.getByRole("link", { name: "latest" }).click();
   await sees("job", "on worker 9f8e7d6c");
   await page.getByRole("link", { name: "All jobs with this error" }).click();
