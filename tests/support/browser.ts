@@ -85,8 +85,8 @@ export async function setLook(page: Page, { theme, width }: Look): Promise<void>
 }
 
 /** Saves a screenshot of the page, in long tests. */
-export async function picture(page: Page, name: string): Promise<void> {
-  if (LONG) await page.screenshot({ path: `${PICTURES}${name}.png` });
+export async function picture(page: Page, name: string, { fullPage = false } = {}): Promise<void> {
+  if (LONG) await page.screenshot({ path: `${PICTURES}${name}.png`, fullPage });
 }
 
 /**

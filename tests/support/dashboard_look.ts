@@ -90,3 +90,61 @@ export async function faults(
     ...complaints.splice(0).filter((text) => !expected.test(text)),
   ];
 }
+
+/** Strips and drawings that are made to be moved sideways. */
+const SIDEWAYS = ".side nav, .wait-links, .flow-graph";
+
+/** Runs in the page. A link's text may be cut after its first letters; any other control must be whole. */
+const OUT_OF_REACH = `(() => {
+  const scope = [...document.querySelectorAll("dialog[open]")].at(-1) ?? document.body;
+  const controls = [...scope.querySelectorAll("a[href]:not(.skip), button, input, select, textarea, summary")]
+    .filter((one) => one.checkVisibility() && !one.closest("${SIDEWAYS}, .unseen"));
+  const boxOf = (one) => {
+    const { left, right, top, bottom } = one.getClientRects()[0];
+    const isText = one.matches("a:not(.button)");
+    return { left, top, bottom, right: isText ? Math.min(right, left + 40) : right };
+  };
+  const above = (one) => one && one !== document.body ? [one, ...above(one.parentElement)] : [];
+  const floating = (one) => above(one).find((part) => getComputedStyle(part).position === "sticky");
+  const isCovered = (one) => {
+    const { left, right, top, bottom } = boxOf(one);
+    const bar = floating(document.elementFromPoint((left + right) / 2, (top + bottom) / 2));
+    return bar !== undefined && !bar.contains(one);
+  };
+  const sideways = (one) => {
+    const { left, right } = boxOf(one);
+    if (left < -1 || right > document.documentElement.clientWidth + 1) return "is off the screen";
+    const isCut = above(one.parentElement).some((part) => {
+      const box = part.getBoundingClientRect();
+      return getComputedStyle(part).overflowX !== "visible" && (left < box.left - 1 || right > box.right + 1);
+    });
+    return isCut && "is in a hidden overflow";
+  };
+  // A dialog and a list of ticked rows scroll beneath their bars, which must then be in sight.
+  const hasBar = scope !== document.body || document.querySelector(".tick :checked");
+  const answers = scope === document.body ? [] : controls.filter((one) => one.matches(".end > button"));
+  scrollTo(0, 0);
+  scope.scrollTo(0, 0);
+  const atRest = controls.map((one) =>
+    sideways(one) || !hasBar && isCovered(one) && "is covered" ||
+    answers.includes(one) && boxOf(one).bottom > scope.getBoundingClientRect().bottom && "is below the dialog's edge"
+  );
+  const found = controls.flatMap((one, at) => {
+    if (!atRest[at]) one.scrollIntoView({ block: "nearest" });
+    const fault = atRest[at] || isCovered(one) && "is covered when it has the focus";
+    return fault ? JSON.stringify((one.textContent || one.ariaLabel || one.name || one.type).slice(0, 40)) + " " + fault : [];
+  });
+  for (const part of [scope, ...scope.querySelectorAll(".table-wrap")]) {
+    const out = part.scrollWidth - part.clientWidth;
+    if (out > 1) found.push((part.ariaLabel ?? part.localName) + " scrolls sideways by " + out + " px");
+  }
+  scrollTo(0, 0);
+  scope.scrollTo(0, 0);
+  document.querySelector(".side").scrollTo(0, 0);
+  return [...new Set(found)];
+})()`;
+
+/** The controls of the page, or of its open dialog, that are off the screen, in a hidden overflow or under a bar. */
+export function outOfReach(page: Page): Promise<string[]> {
+  return page.evaluate(OUT_OF_REACH);
+}

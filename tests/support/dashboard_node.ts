@@ -78,15 +78,20 @@ export async function send(
   assert.ok(status < 300, `${request}: ${status} ${JSON.stringify(answer)}`);
 }
 
-/** Starts it. */
-export async function startDashboardNode(): Promise<
+/** Starts it, with more sections of `cluster.json`, and more handlers' texts by their files' names. */
+export async function startDashboardNode(
+  sections: object = {},
+  handlers: Readonly<Record<string, string>> = {},
+): Promise<
   { workspace: Workspace; node: NodeProcess; client: Client }
 > {
-  const workspace = await Workspace.create({ config: CONFIG, handlers: ["changing", "guessing"] });
+  const config = { ...CONFIG, ...sections };
+  const workspace = await Workspace.create({ config, handlers: ["changing", "guessing"] });
   await workspace.writeHandler("order", ORDER);
   await workspace.writeHandler("approval", APPROVAL);
   await workspace.writeHandler("trip", TRIP);
   await workspace.writeHandler("broken", `throw new Error(${JSON.stringify(HOSTILE)});`);
+  for (const [name, text] of Object.entries(handlers)) await workspace.writeHandler(name, text);
   return { workspace, ...await workspace.serve() };
 }
 
