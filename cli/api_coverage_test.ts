@@ -37,6 +37,7 @@ const LEFT_OUT: Readonly<Record<string, readonly string[]>> = {
     "GET /jobs idCount",
     "GET /jobs tookAtLeast",
   ],
+  "for the dashboard's editor": ["GET /schedule/{id}/request"],
   "it has no effect": ["POST /jobs/retry keepTime", "POST /job/{id}/retry keepTime"],
   "for workers": ["POST /work", "GET /replays", "POST /replays"],
   "for client libraries": [

@@ -64,12 +64,11 @@ export function editorPage(page, place, load) {
   writingPage(page, place, async (head) => {
     const draft = drafts.get(address);
     const { node, toggle } = draft ?? openEditor(await load(), { address, back: place.back[0] });
-    if (draft !== undefined) {
-      await draft.resume?.();
-      head.after(el("p", { class: "note" }, "This is what you typed before. Cancel discards it."));
-    }
+    await draft?.resume?.();
     head.lastElementChild?.append(toggle);
-    return node;
+    if (draft === undefined) return node;
+    const note = el("p", { class: "note" }, "This is what you typed before. Cancel discards it.");
+    return el("div", { class: "stack" }, note, node);
   });
 }
 

@@ -60,10 +60,10 @@ function choiceOf(rule) {
 function timeOf({ cron = "", dialect, rrule }) {
   const fields = cron.trim().split(/\s+/);
   const hasSeconds = fields.length > 5 && dialect !== "eventbridge";
-  const [minute, hour] = rrule == null
+  const [minute = "0", hour] = rrule == null
     ? fields.slice(Number(hasSeconds)).map((field) => /^\d+/.exec(field)?.[0])
-    : [/BYMINUTE=(\d+)/i.exec(rrule)?.[1] ?? "0", /BYHOUR=(\d+)/i.exec(rrule)?.[1]];
-  return hour && minute && `${hour.padStart(2, "0")}:${minute.padStart(2, "0")}`;
+    : [/BYMINUTE=(\d+)/i.exec(rrule)?.[1], /BYHOUR=(\d+)/i.exec(rrule)?.[1]];
+  return hour && `${hour.padStart(2, "0")}:${minute.padStart(2, "0")}`;
 }
 
 /**

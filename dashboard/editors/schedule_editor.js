@@ -26,31 +26,10 @@ import { randomKey } from "../unanswered.js";
 import { editorPage, section } from "./editor.js";
 import { firesPreview } from "./fires.js";
 import { flowJobsField } from "./flow_editor.js";
-import { withOwnOptions } from "./own_options.js";
 import { ruleFields } from "./rule_fields.js";
 
 /** @import * as api from "../api_types.ts" */
 
-/**
- * What the API adds to a schedule as it was asked for.
- * @type {(keyof api.Schedule)[]}
- */
-const NOT_ASKED = [
-  "id",
-  "state",
-  "pauseNote",
-  "createdAt",
-  "fired",
-  "last",
-  "waiting",
-  "nextAt",
-  "version",
-  "failures",
-  "declaredBy",
-  "orphaned",
-  "problems",
-  "warnings",
-];
 /** The choices of each policy, by its path; the first is the default. */
 const POLICIES = {
   overlap: [
@@ -104,10 +83,8 @@ export function editSchedulePage(page) {
 }
 
 /** @param {string} id */
-async function requestOf(id) {
-  const members = Object.entries(await get(`/schedule/${part(id)}`));
-  const asked = members.filter(([name]) => !NOT_ASKED.some((one) => one === name));
-  return await withOwnOptions(Object.fromEntries(asked));
+function requestOf(id) {
+  return get(`/schedule/${part(id)}/request`);
 }
 
 /**

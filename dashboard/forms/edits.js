@@ -47,7 +47,7 @@ export function changesOf(before, after, name = "") {
  * @param {string[]} names
  * @param {(name: string) => FormValue} valueOf
  */
-export function objectOf(names, valueOf) {
+function objectOf(names, valueOf) {
   const members = names.map((name) => [name, valueOf(name)]).filter(([, one]) => one !== undefined);
   return members.length === 0 ? undefined : Object.fromEntries(members);
 }

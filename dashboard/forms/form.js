@@ -297,6 +297,8 @@ export function showRefusal(root, error) {
 export function formDialog(title, { text, fields, confirm, ...sending }) {
   /** @type {PromiseWithResolvers<Answer | null>} */
   const { promise, resolve } = Promise.withResolvers();
+  /** @type {Promise<Answer | null> | null} */
+  let sent = null;
   const node = form({
     fields,
     buttons: [
@@ -304,7 +306,7 @@ export function formDialog(title, { text, fields, confirm, ...sending }) {
       el("button", { class: "button primary" }, confirm),
     ],
     submit: async () => {
-      resolve(await send());
+      resolve(await (sent = send()));
       dialog.close();
     },
   });
@@ -315,7 +317,12 @@ export function formDialog(title, { text, fields, confirm, ...sending }) {
   }, sending);
   const dialog = modal(title, text && el("p", {}, text), node);
   dialog.classList.add("roomy");
-  dialog.addEventListener("close", () => resolve(null));
+  // Leaving doesn't take back a request that is under way, and its answer may be a secret that is shown only once.
+  /** @param {Error} error */
+  const report = (error) => (toast(error.message, "bad"), null);
+  dialog.addEventListener("close", () => {
+    resolve(node.ariaBusy === "true" && sent ? sent.catch(report) : null);
+  });
   return promise;
 }
 

@@ -3,6 +3,7 @@
  * @module
  */
 import { get } from "../api.js";
+import { forPage } from "../parts/advice.js";
 import { badge, card, el, empty, refresh, select, show, table } from "../parts/dom.js";
 import { count, span } from "../parts/format.js";
 import { paced } from "./pace.js";
@@ -77,7 +78,7 @@ function row({ queue, trend, cooldownUntil, due, partial, oldestAgeMs, perMinute
       badge(cooldownUntil ? "cooldown" : trend.replace("-", " "), TONES[trend] ?? "warning"),
       oldestAgeMs === null ? "–" : span(oldestAgeMs),
       ...rates.map((rate) => rate === undefined ? "–" : count(rate)),
-      due === 0 ? outlook : `${count(due)}${partial ? " or more" : ""} due. ${outlook}`,
+      [due > 0 && `${count(due)}${partial ? " or more" : ""} due. `, forPage(outlook)],
     ],
   };
 }

@@ -4,6 +4,7 @@
  */
 import { get, part } from "../api.js";
 import { paced } from "../history/pace.js";
+import { forPage } from "./advice.js";
 import { el, link, refresh } from "./dom.js";
 import { moment } from "./format.js";
 
@@ -88,5 +89,5 @@ function line(id, { kind, since, message, advice, jobId, flowId }) {
 
 /** @param {string | undefined} text undefined: it is hidden */
 function sentence(text) {
-  return text && `${text[0].toUpperCase()}${text.slice(1)}.`;
+  return text && `${text[0].toUpperCase()}${forPage(text).slice(1)}.`;
 }

@@ -475,7 +475,7 @@ export function comparedPart(sent: unknown): object {
 }
 
 /** The queue of a job that names none. */
-function defaultQueue(
+export function defaultQueue(
   name: string,
   { queueOf, caller }: Pick<JobDefaults, "queueOf" | "caller">,
 ): string {

@@ -3,13 +3,16 @@
  * @module
  */
 import type { DefaultOptionName } from "../../actors/job/default_options.ts";
+import { ownRulesOf } from "../../actors/job/retry_policy.ts";
 import type { JobTemplate } from "../../actors/job/spec.ts";
 import {
+  defaultQueue,
   isCopy,
   type JobDefaults,
   jobTemplate,
   type JobTemplateRequest,
 } from "../jobs/job_request.ts";
+import { optionsView } from "./schedule_view.ts";
 
 /** The options that follow the handler, and their fields in a template. */
 const FIELDS = {
@@ -60,6 +63,34 @@ export function currentJob(
   const options = Object.values(FIELDS).filter((field) => now[field] !== undefined)
     .map((field) => [field, now[field]]);
   return { ...rest, ...follows, ...Object.fromEntries(options) };
+}
+
+/**
+ * The options of `job` that don't come from its handler, in the words of the request. It isn't stored whether the queue
+ * was named, so that counts as the handler's if it is the same.
+ */
+export function ownOptionsView(job: JobTemplate, defaults: JobDefaults): Record<string, unknown> {
+  const shown = optionsView(job);
+  const named: Record<string, unknown> | undefined = job.ownOptions && { ...job.ownOptions };
+  const plain = withOnly({}, job, defaults);
+  const options = Object.entries(FIELDS).map(([name, field]) => {
+    if (named !== undefined) {
+      return [name, name === "expires" ? named[name] && shown[name] : named[name]];
+    }
+    const isOwn = JSON.stringify(plain?.[field]) !== JSON.stringify(job[field]);
+    return [name, isOwn ? shown[name] : undefined];
+  });
+  const retry = {
+    ...Object.fromEntries(ownRulesOf(job.retry)),
+    ...(job.exhausted && { exhausted: job.exhausted }),
+    ...(job.retry.inherited && { inherit: true }),
+  };
+  return {
+    ...shown,
+    ...Object.fromEntries(options),
+    queue: job.queue === defaultQueue(job.name, defaults) ? undefined : job.queue,
+    retry: Object.keys(retry).length === 0 ? undefined : retry,
+  };
 }
 
 /** A job of this handler and queue with only these validated options. Undefined: it would be refused. */

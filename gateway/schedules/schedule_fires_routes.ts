@@ -34,13 +34,7 @@ import {
   triggerQuery,
 } from "./schedule_request.ts";
 import type { ScheduleParser } from "./schedule_parser.ts";
-import {
-  askedText,
-  entryView,
-  jobOptionsView,
-  occurrenceView,
-  warningsOf,
-} from "./schedule_view.ts";
+import { askedText, entryView, occurrenceView, warningsOf } from "./schedule_view.ts";
 import { iso, isoOrNull } from "../schemas/moment.ts";
 import { scheduleParams } from "./schedule_routes.ts";
 
@@ -124,7 +118,6 @@ function previewRoute(reader: ScheduleParser, clock: Clock): Route {
       return {
         next: preview.occurrences.map(occurrenceView),
         ...(id !== null && spec !== null && { change: changeBy(spec, known) }),
-        ...(spec !== null && { jobOptions: jobOptionsView(spec) }),
         ...(warnings.length > 0 && { warnings }),
       };
     },

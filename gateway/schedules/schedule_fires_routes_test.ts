@@ -73,20 +73,6 @@ Deno.test("POST /schedule/preview tells when a schedule would fire, and stores n
   assert.equal(schedules.records.size, 0);
 });
 
-Deno.test("POST /schedule/preview tells the options that the schedule would show for its job", async () => {
-  const { ask } = setup();
-  const job = { name: "mail", priority: 3 };
-  for (const made of [{ job }, { flow: { jobs: [{ job }] } }]) {
-    const body = { cron: BODY.cron, ...made };
-    const preview = await ask("POST /schedule/preview", { body });
-    const stored = JSON.parse((await ask("PUT /schedule/nightly", { body })).text);
-    assert.deepEqual(
-      { name: "mail", payload: null, ...previewResponseSchema.parse(preview.json).jobOptions },
-      stored.job ?? stored.flow.jobs[0].job,
-    );
-  }
-});
-
 Deno.test("POST /schedule/preview says what is wrong", async () => {
   const { ask } = setup();
   const cases: [unknown, string][] = [

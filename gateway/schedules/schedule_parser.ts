@@ -12,7 +12,7 @@ import type { ScheduleSpec } from "../../actors/schedule/spec.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { invariant } from "../../runtime/fault.ts";
 import { FlowParser } from "../flows/flow_parser.ts";
-import { withOwnOptions } from "./own_options.ts";
+import { ownOptionsView, withOwnOptions } from "./own_options.ts";
 import { invalid, Problem } from "../http/problem.ts";
 import { FIRES_CHECKED_MAX } from "../../services/limits.ts";
 import type { z } from "../../deps.ts";
@@ -30,6 +30,7 @@ import {
   scheduleSpec,
 } from "./schedule_request.ts";
 import { type ScheduleTiming, scheduleTiming, type TimingRequest } from "./schedule_timing.ts";
+import { askedText } from "./schedule_view.ts";
 import { check, type FieldError } from "../schemas/validate.ts";
 import type { ScheduleService } from "../../services/schedules/service.ts";
 
@@ -126,6 +127,11 @@ export class ScheduleParser {
     const made = scheduleSpec({ timing, job }, { ...this.options.defaults, caller });
     if (!made.ok) return templateProblem(under("job.", made.errors));
     return { id, timing: made.spec, spec: made.spec };
+  }
+
+  /** The other way round: the JSON text of a request that makes `spec`, and leaves to its handlers what `spec` does. */
+  requestText(spec: ScheduleSpec, caller?: Submitter): string {
+    return askedText(spec, (job) => ownOptionsView(job, { ...this.options.defaults, caller }));
   }
 
   #submission({ id, timing, job, at, caller }: Parts): ScheduleSubmission | Problem {

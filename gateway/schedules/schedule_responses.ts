@@ -37,11 +37,6 @@ const template = z.strictObject({
   sla: z.strictObject(slaTermsShape),
 }).meta({ id: "JobTemplate" });
 
-const jobOptions = template.omit({ name: true, payload: true });
-
-/** A schedule's job without its name and payload. */
-export type JobOptions = z.output<typeof jobOptions>;
-
 const bound = z.iso.datetime({ precision: 3, offset: true }).meta({
   description:
     "In UTC. A local time that daylight saving skips has the offset from before the change.",
@@ -136,6 +131,10 @@ export const scheduleResponseSchema = z.strictObject({
   warnings,
 }).meta({ id: "Schedule" });
 
+/** A schedule as the body of a PUT. */
+export const scheduleRequestResponseSchema = z.record(z.string(), z.unknown())
+  .meta({ description: "The fields of a `ScheduleRequest`, without `id`." });
+
 /** A page of schedules. */
 export const schedulePageResponseSchema = z.strictObject({
   schedules: z.array(scheduleResponseSchema),
@@ -171,11 +170,6 @@ export const nextResponseSchema = z.strictObject({
 export const previewResponseSchema = nextResponseSchema.extend({
   change: z.enum(["created", "changed", "unchanged"]).optional()
     .meta({ description: "The effect that saving this schedule would have." }),
-  jobOptions: jobOptions.optional().meta({
-    description:
-      "The options of its job, or of its flow's first job, with the defaults filled in. " +
-      "Absent if neither is given.",
-  }),
   warnings,
 }).meta({ id: "SchedulePreviewed" });
 

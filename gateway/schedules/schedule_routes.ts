@@ -21,7 +21,7 @@ import {
   replacementResult,
 } from "./schedule_results.ts";
 import { scheduleWarnings, senderOf } from "../schemas/request_warnings.ts";
-import { scheduleResponseSchema } from "./schedule_responses.ts";
+import { scheduleRequestResponseSchema, scheduleResponseSchema } from "./schedule_responses.ts";
 import { pauseSchema, scheduleId, scheduleRequestSchema } from "./schedule_request.ts";
 import { scheduleText } from "./schedule_view.ts";
 
@@ -35,10 +35,10 @@ const CHANGED = {
   409: { description: "Not allowed in the schedule's current state" },
 };
 
-/** `POST /schedule`, `GET|PUT|DELETE /schedule/{id}`, `POST /schedule/{id}/pause|resume`. */
+/** `POST /schedule`, `GET|PUT|DELETE /schedule/{id}`, `GET /schedule/{id}/request`, `POST /schedule/{id}/pause|resume`. */
 export function scheduleRoutes(reader: ScheduleParser): Route[] {
   return [
-    ...[createRoute(reader), getRoute(), putRoute(reader)],
+    ...[createRoute(reader), getRoute(), requestRoute(reader), putRoute(reader)],
     ...[deleteRoute(), pauseRoute(), resumeRoute()],
   ];
 }
@@ -86,6 +86,27 @@ function getRoute(): Route {
       const record = await schedules.get(id);
       if (record === undefined) return missing("schedule", id);
       return new JsonText(withWarnings(scheduleText(record), record.warnings ?? []));
+    },
+  });
+}
+
+function requestRoute(reader: ScheduleParser): Route {
+  return route({
+    method: "GET",
+    path: "/schedule/{id}/request",
+    access: { scope: "read", over: "queues" },
+    id: "getScheduleRequest",
+    tag: "schedules",
+    summary: "Get a schedule as the body of a PUT",
+    description:
+      "Its jobs have only the options that don't come from their handlers. So if you change it " +
+      "and send it back, they go on following their handlers.",
+    params: scheduleParams,
+    responses: { 200: { description: "The request", schema: scheduleRequestResponseSchema } },
+    handle: async ({ params: { id } }, { schedules, principal }) => {
+      const record = await schedules.get(id);
+      if (record === undefined) return missing("schedule", id);
+      return new JsonText(reader.requestText(record.schedule.spec, principal));
     },
   });
 }

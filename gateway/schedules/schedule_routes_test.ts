@@ -177,6 +177,41 @@ Deno.test("what GET shows of the request can be sent to PUT (gateway.V4)", async
   assert.deepEqual(schedules.records.get("nightly")?.schedule.spec, before);
 });
 
+Deno.test("GET /schedule/{id}/request has only a job's own options, and makes the same schedule", async () => {
+  const { ask, schedules } = setup();
+  const own = {
+    queue: "mine",
+    priority: 0,
+    expires: 60_000,
+    timeout: 5_000,
+    sla: { startWithin: 1_000 },
+    retention: { failed: 864_000_000 },
+    retry: { attempts: 5, exhausted: "hold", inherit: true },
+  };
+  const spec = () => schedules.records.get("nightly")?.schedule.spec;
+  for (const job of [BODY.job, { ...BODY.job, ...own }]) {
+    for (const made of [{ job }, { flow: { jobs: [{ job }] } }]) {
+      await ask("PUT /schedule/nightly", { body: { cron: BODY.cron, ...made } });
+      const before = spec();
+      const body = JSON.parse((await ask("GET /schedule/nightly/request")).text);
+      assert.deepEqual(body.job ?? body.flow.jobs[0].job, job);
+      assert.equal((await ask("PUT /schedule/nightly", { body })).status, 200);
+      assert.deepEqual(spec(), before);
+    }
+  }
+  assert.equal((await ask("GET /schedule/nope/request")).status, 404);
+});
+
+Deno.test("GET /schedule/{id}/request keeps the options of a job that was stored without its own", async () => {
+  const { ask, schedules } = setup();
+  await ask("PUT /schedule/new", { body: { ...BODY, job: { ...BODY.job, priority: 3 } } });
+  const { spec } = schedules.records.get("new")!.schedule;
+  const { ownOptions: _, ...job } = spec.job;
+  schedules.put("old", { ...spec, job });
+  const body = JSON.parse((await ask("GET /schedule/old/request")).text);
+  assert.deepEqual(body.job, { ...BODY.job, priority: 3 });
+});
+
 Deno.test("GET /schedule/{id} answers the schedule, or 404", async () => {
   const { ask } = await withSchedule();
   const answer = await ask("GET /schedule/nightly");

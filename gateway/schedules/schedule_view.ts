@@ -36,7 +36,6 @@ import {
 import type { ScheduleState } from "../../actors/schedule/state.ts";
 import type { LedgerLine, ScheduleRecord } from "../../services/schedules/service.ts";
 import { slaTermsView, termsView } from "../jobs/job_view.ts";
-import type { JobOptions } from "./schedule_responses.ts";
 import { iso, isoOrNull } from "../schemas/moment.ts";
 
 /** The JSON text of `record`. */
@@ -55,16 +54,19 @@ export function scheduleText(
   return `${responder},${askedText(schedule.spec).slice(1, -1)},${remainder.slice(1)}`;
 }
 
-/** The part that was asked for (gateway.V4): two specs that have the same text are the same. */
-export function askedText(spec: ScheduleSpec): string {
+/**
+ * The part that was asked for (gateway.V4): two specs that have the same text are the same. `optionsOf` gives what is
+ * shown of each job beside its name and payload.
+ */
+export function askedText(spec: ScheduleSpec, optionsOf = optionsView): string {
   const made = spec.flow === undefined
-    ? `"job":${templateText(spec.job)}`
-    : `"flow":${flowText(spec.flow)}`;
+    ? `"job":${templateText(spec.job, optionsOf)}`
+    : `"flow":${flowText(spec.flow, optionsOf)}`;
   return `${JSON.stringify(timingView(spec)).slice(0, -1)},${made}}`;
 }
 
 /** A flow's JSON text, in the words of the request (gateway.V4). */
-function flowText({ nodes, onFailure, callback }: FlowPlan): string {
+function flowText({ nodes, onFailure, callback }: FlowPlan, optionsOf: typeof optionsView): string {
   const jobText = ({ job, runAtMs, delayMs }: FlowJobPlan) => {
     const time = {
       runAt: isoOrNull(runAtMs),
@@ -72,7 +74,7 @@ function flowText({ nodes, onFailure, callback }: FlowPlan): string {
       expires: job.expiry && "atMs" in job.expiry ? iso(job.expiry.atMs) : null,
     };
     const more = JSON.stringify(given(time)).slice(1, -1);
-    const text = templateText(keptForFlow(job));
+    const text = templateText(keptForFlow(job), optionsOf);
     return more === "" ? text : `${text.slice(0, -1)},${more}}`;
   };
   const jobs = nodes.map((node) => {
@@ -142,17 +144,13 @@ function ruleView(rule: ScheduleRule) {
 }
 
 /** The job's JSON text, in the words of the request (gateway.V4). */
-function templateText(job: JobTemplate): string {
-  const remainder = JSON.stringify(optionsView(job));
-  return `{"name":${JSON.stringify(job.name)},"payload":${job.payload},${remainder.slice(1)}`;
+function templateText(job: JobTemplate, optionsOf: typeof optionsView): string {
+  const options = JSON.stringify(optionsOf(job)).slice(1, -1);
+  return `{"name":${JSON.stringify(job.name)},"payload":${job.payload}${options && ","}${options}}`;
 }
 
-/** The options of a schedule's job, or of its flow's first job, as the schedule shows them. */
-export function jobOptionsView({ job, flow }: ScheduleSpec): JobOptions {
-  return optionsView(flow === undefined ? job : keptForFlow(job)) as JobOptions;
-}
-
-function optionsView(job: JobTemplate) {
+/** All options of a schedule's job, in the words of the request. */
+export function optionsView(job: JobTemplate): Record<string, unknown> {
   return {
     queue: job.queue,
     priority: job.priority,

@@ -64,6 +64,36 @@ async function changesHandler(user: User): Promise<void> {
   }
 }
 
+async function followsDeploy(user: User, workspace: Workspace): Promise<void> {
+  await send(user.client, "PUT /schedule/deployed", { ...YEARLY, job: { name: "digest" } });
+  await workspace.writeHandler(
+    "digest",
+    DIGEST.replace("attempts: 2 }", "attempts: 9 }, priority: 6"),
+  );
+  await send(user.client, "POST /handlers/reload", {});
+  await user.visit("/schedules/deployed/edit");
+  await user.fill({ Payload: "1" });
+  assert.match(
+    JSON.stringify((await saved(user, "deployed"))["job"]),
+    /"priority":6.*"attempts":9/,
+  );
+}
+
+async function showsLateKey(user: User): Promise<void> {
+  const left = Promise.withResolvers<void>();
+  await user.page.route("**/key", (route) => left.promise.then(() => route.continue()), {
+    times: 1,
+  });
+  await user.visit("/keys");
+  await user.press("New key…");
+  await user.fill({ Name: "late" });
+  await Promise.all([user.page.waitForRequest("**/key"), user.press("Create the key")]);
+  await user.page.keyboard.press("Escape");
+  await user.page.locator("dialog").waitFor({ state: "detached" });
+  left.resolve();
+  await user.press("I have copied it");
+}
+
 async function changesRepeats(user: User): Promise<void> {
   const cron = () => user.field("Cron expression").inputValue();
   const repeat = (label: string) => user.field("Repeats").selectOption(label);
@@ -251,11 +281,13 @@ async function findsZones(user: User): Promise<void> {
 const TASKS = {
   "a new queue's children inherit their tenant, and it replaces no queue": createsQueue,
   "a schedule's new handler brings its options, and the schedule's own stay": changesHandler,
+  "an edit doesn't fix the options that a handler had before a deploy": followsDeploy,
   "another choice under Repeats keeps the time and the days": changesRepeats,
   "a schedule starts and ends in its own zone": boundsInZone,
   "a backfill is in the schedule's zone, and stays open after a refusal": backfillsInZone,
   "a calendar gets the dates of several files": addsFiles,
   "a new key's form stays open after a refusal": keepsNewKey,
+  "a key is shown although its form was left before the answer": showsLateKey,
   "an edited schedule is kept during a visit to the calendars": keepsDraft,
   "a job becomes a flow beside a change from elsewhere": switchesKindMeanwhile,
   "saving doesn't bring back what was deleted": keepsDeleted,
@@ -284,7 +316,7 @@ browserTest("forms do what was typed, and undo nothing", async (test, browser) =
   const steps = Object.entries({ ...TASKS, ...editTasks(receiver.url) }).map(([name, task]) => [
     name,
     async () => {
-      await task(user);
+      await task(user, workspace);
       assert.deepEqual(complaints.splice(0).filter((text) => !/status of 40[04]/.test(text)), []);
     },
   ]);

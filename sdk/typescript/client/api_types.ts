@@ -722,6 +722,26 @@ export interface paths {
         readonly patch?: never;
         readonly trace?: never;
     };
+    readonly "/schedule/{id}/request": {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        /**
+         * Get a schedule as the body of a PUT
+         * @description Its jobs have only the options that don't come from their handlers. So if you change it and send it back, they go on following their handlers.
+         */
+        readonly get: operations["getScheduleRequest"];
+        readonly put?: never;
+        readonly post?: never;
+        readonly delete?: never;
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
     readonly "/schedule/{id}/pause": {
         readonly parameters: {
             readonly query?: never;
@@ -4002,99 +4022,6 @@ export interface components {
              * @enum {string}
              */
             readonly change?: "created" | "changed" | "unchanged";
-            /** @description The options of its job, or of its flow's first job, with the defaults filled in. Absent if neither is given. */
-            readonly jobOptions?: {
-                readonly queue: string;
-                readonly priority: number;
-                readonly tags: readonly string[];
-                /** @enum {string} */
-                readonly delivery: "at-least-once" | "at-most-once";
-                readonly retry: {
-                    readonly attempts: number;
-                    /** @enum {string} */
-                    readonly backoff: "exponential" | "fixed";
-                    /**
-                     * Format: int64
-                     * @description Milliseconds.
-                     */
-                    readonly base: number;
-                    readonly factor: number;
-                    /**
-                     * Format: int64
-                     * @description Milliseconds.
-                     */
-                    readonly max: number;
-                    readonly jitter: number;
-                    readonly on: readonly string[];
-                    readonly notOn: readonly string[];
-                    /**
-                     * @description Only if the job has its own. Otherwise its handler's applies.
-                     * @enum {string}
-                     */
-                    readonly exhausted?: "fail" | "hold";
-                    /** @description The rules that follow the handler, beside the job's own. */
-                    readonly inherit?: readonly ("attempts" | "backoff" | "base" | "factor" | "max" | "jitter" | "on" | "notOn")[];
-                };
-                /**
-                 * Format: int64
-                 * @description Milliseconds.
-                 */
-                readonly timeout?: number;
-                /**
-                 * Format: int64
-                 * @description Milliseconds.
-                 */
-                readonly idleTimeout?: number;
-                readonly retention: {
-                    /**
-                     * Format: int64
-                     * @description Milliseconds.
-                     */
-                    readonly completed: number;
-                    /**
-                     * Format: int64
-                     * @description Milliseconds.
-                     */
-                    readonly failed: number;
-                };
-                readonly concurrencyKey?: string;
-                readonly metadata?: {
-                    readonly [key: string]: string;
-                };
-                readonly traceContext?: {
-                    readonly [key: string]: string;
-                };
-                /**
-                 * Format: int64
-                 * @description Only if it was given as a duration.
-                 */
-                readonly expires?: number;
-                readonly maxPostponements?: number;
-                /** @description Only ever false: its payload was submitted as a whole list. */
-                readonly collect?: boolean;
-                readonly sla: {
-                    /**
-                     * Format: int64
-                     * @description Milliseconds.
-                     */
-                    readonly startWithin?: number;
-                    /**
-                     * Format: int64
-                     * @description Milliseconds.
-                     */
-                    readonly finishWithin?: number;
-                    /**
-                     * Format: int64
-                     * @description Milliseconds.
-                     */
-                    readonly succeedWithin?: number;
-                    /**
-                     * Format: int64
-                     * @description Milliseconds.
-                     */
-                    readonly cancelAfter?: number;
-                };
-            };
             /** @description Warnings about settings that may not behave as you expect. */
             readonly warnings?: readonly string[];
         };
@@ -8452,6 +8379,39 @@ export interface operations {
                 };
                 content: {
                     readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Refused */
+            readonly default: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    readonly getScheduleRequest: {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path: {
+                readonly id: components["schemas"]["ScheduleId"];
+            };
+            readonly cookie?: never;
+        };
+        readonly requestBody?: never;
+        readonly responses: {
+            /** @description The request */
+            readonly 200: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/json": {
+                        readonly [key: string]: unknown;
+                    };
                 };
             };
             /** @description Refused */
