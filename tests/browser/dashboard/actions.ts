@@ -58,7 +58,7 @@ async function acts({ page, complaints, url, client }: Visit): Promise<void> {
   await page.getByLabel("Concurrency", { exact: true }).fill("7");
   await page.getByLabel("Rate limit", { exact: true }).fill("90 per minute");
   await page.getByLabel("Keep order").check();
-  await page.getByRole("button", { name: "Set" }).click();
+  await page.getByRole("button", { name: "Set", exact: true }).click();
   await page.getByText("Per tenant: in order, with its children", { exact: true }).waitFor();
   await page.getByText("of 90 per minute").waitFor();
   await page.getByText("0 of 7 at once", { exact: true }).waitFor();

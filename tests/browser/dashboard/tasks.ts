@@ -110,7 +110,7 @@ async function mendsJob(user: User): Promise<void> {
   const job = { name: "bill", payload: { customer: 4711 }, retry: { attempts: 1 } };
   const { id } = await user.client.submit(job);
   await user.client.reach(id, "failed");
-  await user.follow("Failures", "Error customer 4711");
+  await user.follow("Failures", "Error: customer 4711");
   await user.press("Edit and retry…");
   await user.fill({ Payload: '{"customer": 4711, "iban": DE89}' });
   await user.press("Run it again");

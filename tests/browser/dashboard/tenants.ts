@@ -43,7 +43,7 @@ export const TENANT_STEPS: Record<string, Step> = {
     await page.goto(`${url}/#/queues`);
     await page.getByRole("button", { name: "Limits of default" }).click();
     await page.getByLabel("Children inherit the tenant").check();
-    await page.getByRole("button", { name: "Set" }).click();
+    await page.getByRole("button", { name: "Set", exact: true }).click();
     await page.getByText("Per tenant: 5 at once, with its children", { exact: true }).waitFor();
     for (const id of ["one", "two"]) {
       await client.submit({ name: "family", id, concurrencyKey: id });
