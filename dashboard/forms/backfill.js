@@ -3,11 +3,10 @@
  * @module
  */
 import { part, post } from "../api.js";
-import { ask } from "../parts/dialogs.js";
 import { toast } from "../parts/dom.js";
 import { many } from "../parts/format.js";
 import { fieldRow, momentField } from "./fields.js";
-import { formDialog } from "./form.js";
+import { askFirst, formDialog } from "./form.js";
 
 /** @import * as api from "../api_types.ts" */
 
@@ -29,11 +28,10 @@ export async function backfill({ id, timezone }, load) {
     async submit(range) {
       const { jobs, isCut } = await send(id, { ...range, dryRun: true }, COUNTS_MAX);
       if (jobs === 0 && !isCut) throw new Error("No time in this range lacks a job.");
-      const agreed = await ask(`Create ${isCut ? "at least " : ""}${many(jobs, "job")}?`, {
+      await askFirst(`Create ${isCut ? "at least " : ""}${many(jobs, "job")}?`, {
         text: "They are due at once, and don't wait for each other.",
         confirm: jobs === 1 ? "Create the job" : "Create the jobs",
       });
-      if (agreed === null) throw new Error("No job was created.");
       return (await send(id, range)).jobs;
     },
   });

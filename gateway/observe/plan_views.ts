@@ -47,7 +47,7 @@ export const PLAN_VIEWS: RouteViews = {
   listFlows: { query: "state limit cursor", answer: { flows: FLOW_SUMMARY, cursor: true } },
   getSchedule: { answer: SCHEDULE },
   listSchedules: {
-    query: "state name queue problems limit cursor",
+    query: "state name queue calendar problems limit cursor",
     answer: { schedules: SCHEDULE, cursor: true },
   },
   getScheduleNext: { query: "count after", answer: { next: plain("at local fires note") } },

@@ -155,7 +155,7 @@ async function findsFailure(tab: Watched): Promise<void> {
   const { page, complaints } = tab;
   await go(tab, "/failures?queue=shop");
   await page.getByRole("row").filter({ hasText: "tenant acme" })
-    .getByRole("link", { name: "CardError (message hidden)" }).click();
+    .getByRole("link", { name: "CardError: (message hidden)" }).click();
   await page.getByRole("heading", { name: "CardError in invoice" }).waitFor();
   await page.getByRole("link", { name: "declined", exact: true }).click();
   await page.locator(".timeline .step.failed").getByText("charge").waitFor();

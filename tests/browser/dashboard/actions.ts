@@ -261,7 +261,7 @@ async function doesNoMore({ page, url, client }: Visit): Promise<void> {
   await page.goto(`${url}/#/alerts`);
   await page.getByRole("button", { name: /^Edit/ }).click();
   await page.getByRole("button", { name: "Save" }).click();
-  await page.getByText("Saved the rule one").waitFor();
+  await page.getByText("Nothing was changed").waitFor();
   assert.deepEqual(await rules(), before);
 }
 
