@@ -43,6 +43,55 @@ async function triggersOnce({ page, url, client }: Tab): Promise<void> {
   assert.equal((await jobsOf(await client(), "queue=nightly")).length, 1);
 }
 
+async function joinsSlowRequest({ page, url }: Tab): Promise<void> {
+  await page.goto(`${url}/#/schedules/nightly`);
+  const answer = Promise.withResolvers<void>();
+  let triggers = 0;
+  await page.route("**/trigger", async (route) => {
+    triggers++;
+    await answer.promise;
+    await route.continue();
+  });
+  await page.evaluate("document.querySelector('.toasts')?.replaceChildren()");
+  for (let times = 0; times < 2; times++) await press(page, "Trigger now");
+  answer.resolve();
+  await page.getByText("Created nightly@").first().waitFor();
+  // Enter is held down.
+  await page.getByRole("button", { name: "Trigger now" }).focus();
+  const answered = page.waitForResponse("**/trigger");
+  await page.keyboard.down("Enter");
+  await answered;
+  for (let times = 0; times < 3; times++) await page.keyboard.down("Enter");
+  await page.keyboard.up("Enter");
+  await page.reload();
+  assert.equal(triggers, 2);
+}
+
+async function submitsOnce({ page, url, client }: Tab): Promise<void> {
+  const loseRequest = () => page.route("**/job", (route) => route.abort(), { times: 1 });
+  const losses = [loseRequest, () => loseAnswer(page, "/job")];
+  for (const [kind, options] of [{}, { unique: { key: "k" } }].entries()) {
+    for (const [at, lose] of losses.entries()) {
+      const queue = `lost-${kind}-${at}`;
+      await page.goto(`${url}/#/new/job?queue=${queue}`);
+      await press(page, "JSON");
+      await page.getByLabel("Request", { exact: true })
+        .fill(JSON.stringify({ name: "echo", queue, ...options }));
+      await lose();
+      await press(page, "Submit the job");
+      await page.locator(".refusal p").waitFor();
+      // A unique job that has ended holds its key no more.
+      const api = await client();
+      for (const { id } of await jobsOf(api, `queue=${queue}`)) await api.reach(id, "completed");
+      await press(page, "Submit the job");
+      await page.waitForURL(/#\/jobs\//);
+      const jobs = await jobsOf(api, `queue=${queue}`);
+      assert.equal(jobs.length, 1, queue);
+      await api.reach(jobs[0]!.id, "completed");
+    }
+  }
+}
+
 async function linksToFirstJob({ page, url, client }: Tab): Promise<void> {
   await page.goto(`${url}/#/new/job?name=echo&queue=edited`);
   await loseAnswer(page, "/job");
@@ -155,6 +204,8 @@ async function revokesDots({ page }: Tab): Promise<void> {
 
 const STEPS = {
   "a double click triggers a schedule once": triggersOnce,
+  "so does a second click before the answer, and Enter that is held down": joinsSlowRequest,
+  "New job makes one job after a lost request, and after a lost answer": submitsOnce,
   "after a lost answer and an edit, New job links to the job that exists": linksToFirstJob,
   "a replay asks before it skips events, and none begins in the future": asksBeforeSkipping,
   "draining the only node says that no job runs then": warnsOfLastNode,
