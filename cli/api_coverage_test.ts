@@ -13,7 +13,7 @@ import { shellWords } from "./testing/planned.ts";
 
 /** Operations of commands that are more than one request, or pass on a whole document; those have their own tests. */
 const BY_COMMAND: Readonly<Record<string, readonly string[]>> = {
-  "import": ["POST /jobs", "POST /jobs/batch"],
+  "import": ["POST /jobs", "POST /jobs/batch", "POST /jobs/preview"],
   "matches": ["GET /jobs/matches"],
   "rule put": ["PUT /alerts/rules/{name}"],
   "channel put": ["PUT /alerts/channels/{name}"],

@@ -216,6 +216,8 @@ export const OPTIONS = {
   "overwrite": flag("replace schedules that differ from the source's"),
   "keep-queues": flag("keep the limits and pauses that queues have in Orrery"),
   "secret-variable": list("NAME", "keep this variable of the crontab out of payloads"),
+  "again": flag("run rows again that were imported before"),
+  "skip-imported": flag("leave out rows that were imported before, without exit code 1"),
   "skip-started": flag("leave out exported jobs that have started"),
   "restart-started": flag("import exported jobs that have started; their steps run again"),
   "keep-ids": flag("keep the ids, names and options of BullMQ's jobs, for orrery/bullmq"),

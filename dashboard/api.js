@@ -30,7 +30,7 @@ import { Write } from "./unanswered.js";
 const KEY = "orrery.key";
 const RECONNECT_MS = { min: 500, max: 10_000 };
 /** Posts that change nothing, besides dry runs. */
-const ONLY_READS = /^\/(files\/|schedule\/preview(\?|$))/;
+const ONLY_READS = /^\/(files\/|(jobs|schedule)\/preview(\?|$))/;
 /** What no header can hold, such as curly quotation marks. */
 const UNSENDABLE = /[^\t -\xff]/g;
 

@@ -80,7 +80,7 @@ export type FieldPath =
 
 /** Fields that forms read themselves, and don't send. The empty one is an item of a list. */
 type OwnFieldPath =
-  | ("" | "request" | "tag" | "files")
+  | ("" | "request" | "tag" | "again" | "files")
   | ("mode" | "time" | "day" | "weekdays")
   | ("withRule" | "withTest" | "withoutSecret");
 

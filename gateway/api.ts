@@ -57,6 +57,7 @@ import { webhookRoutes } from "./webhooks/webhook_routes.ts";
 import { replayRoutes } from "./workers/replay_routes.ts";
 import { workerRoutes } from "./workers/worker_routes.ts";
 import { BatchOrder } from "./jobs/submit/batch_order.ts";
+import { previewRoute } from "./jobs/submit/preview_rows.ts";
 import { batchRoute } from "./jobs/submit/submit_batch.ts";
 import { bulkRoute } from "./jobs/submit/submit_many.ts";
 import { submitRoute } from "./jobs/submit/submit_one.ts";
@@ -158,6 +159,7 @@ function jobsRoutes(services: GatewayServices, parts: ApiParts): Route[] {
       unexpected,
       audit,
     }),
+    previewRoute({ clock, submissions, bodyBytesMax: batchBytesMax, unexpected }),
     waitRoute({ clock, streams, audit, unexpected }),
     deadlockRoute(services.deadlocks),
     ...jobListRoutes(clock),

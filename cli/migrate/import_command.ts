@@ -16,6 +16,8 @@ const SOURCE_OPTIONS = {
     "column",
     "sheet",
     "batch",
+    "again",
+    "skip-imported",
     "skip-started",
     "restart-started",
   ],
@@ -77,7 +79,8 @@ export const IMPORT_COMMAND: ProgramCommand = {
   options: ["source", "dry-run", "id-prefix", ...ALL_OPTIONS],
   meanings: {
     "dry-run": "show what would be imported and skipped, without importing",
-    "id-prefix": "prefix for job ids, so that importing a file again creates no duplicates",
+    "id-prefix":
+      "prefix for job ids; rows of a file are then known by their lines, not their content",
     name: "handler for all jobs; a column called name then goes into the payload",
     timezone: "time zone for times and rules that don't specify one",
     queue: "import only this BullMQ or pg-boss queue; for a crontab, the queue to use",

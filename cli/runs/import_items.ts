@@ -1,6 +1,6 @@
 /**
- * ImportItems: the lines of an import that are items for lists. An item can't have an id, so the id that the file or
- * `--id-prefix` gives it becomes its idempotency key (cli.I2).
+ * ImportItems: the lines of an import that are items for lists. An item can't have an id, so the id that it gets
+ * from the import becomes its idempotency key (cli.I2).
  * @module
  */
 import type { AnyHandlers, BulkJob, BulkOutcome } from "../../sdk/typescript/client.ts";
@@ -12,13 +12,17 @@ import { writeJson } from "../../sdk/typescript/client/json_text.ts";
 import type { Requester } from "../../sdk/typescript/client/requester.ts";
 
 /** Of one request, unless one item alone is larger: below the API's limit, even if each takes three bytes. */
-const BATCH_CHARS_MAX = 250_000;
+export const BATCH_CHARS_MAX = 250_000;
 
 /** What became of a line. */
 export type LineOutcome =
   | {
     readonly kind: "accepted";
-    readonly job: { readonly warnings?: readonly string[] | undefined };
+    readonly job: {
+      readonly id?: string;
+      readonly deduplicated?: string | null;
+      readonly warnings?: readonly string[] | undefined;
+    };
   }
   | { readonly kind: "exists" }
   | { readonly kind: "refused"; readonly problem: ItemProblem }

@@ -4,15 +4,15 @@
  * Intuition: what a node refuses is told with its line, and the rest goes on. A table says nothing of fields: how its
  * columns were taken is always told, and `--dry-run` tells it before anything is sent.
  *
- * Invariants: cli.I1. A lost answer makes no job twice: each has an id that only this run knows. cli.I2. With
- * `--id-prefix`, or ids in the file, the same holds for a second run of the same file. cli.I3. A job that has
+ * Invariants: cli.I1. A lost answer makes no job twice: each has an id. cli.I2. The same holds for a second import of the
+ * same rows, unless the caller asks for them again. cli.I3. A job that has
  * started is imported only if the caller says so; without a choice, no exported job is.
  *
- * Not here: what the file says (import/job_file.ts).
+ * Not here: what the file says (import/job_file.ts), and which rows are submitted (import_plan.ts).
  * @module
  */
-import { firstChars } from "../../runtime/cut.ts";
 import { TextError } from "../../runtime/files/text.ts";
+import { isDeeper } from "../../runtime/json/text.ts";
 import type { AnyHandlers, BulkJob } from "../../sdk/typescript/client.ts";
 import { CHUNK_CHARS_MAX, CHUNK_JOBS_MAX } from "../../sdk/typescript/client/bulk.ts";
 import { Requester } from "../../sdk/typescript/client/requester.ts";
@@ -21,82 +21,61 @@ import { clientOptions, connect } from "../connection.ts";
 import { problemText } from "../error_text.ts";
 import { FileError, NoHeaderError } from "../../services/import/file_error.ts";
 import type { FileJob, FileOptions } from "../../services/import/job_file.ts";
-import type { JobTable, TableOptions } from "../../services/import/job_table.ts";
+import type { TableOptions } from "../../services/import/job_table.ts";
+import { sharesKey } from "../../services/import/row_identity.ts";
+import { JSON_DEPTH_MAX } from "../../services/limits.ts";
 import { Progress } from "../progress.ts";
-import { table } from "../table.ts";
 import type { World } from "../world.ts";
 import { isItemWithId, ItemOrder, type LineOutcome, submitItems } from "./import_items.ts";
+import { ImportPlan, type JobRow, type Step } from "./import_plan.ts";
+import { Previews } from "./import_preview.ts";
+import { ImportReport } from "./import_report.ts";
 import { openJobs, startedChoiceOf } from "./import_started.ts";
-import { rehearsal } from "../../gateway/jobs/submit/rehearsal.ts";
 
-/** Refused lines that are told one by one, and warnings; the rest are counted. */
-const ERRORS_TOLD_MAX = 20;
-
-/** A job of the file, and the line it is from. */
-interface ImportItem {
-  readonly line: number;
-  readonly job: BulkJob<AnyHandlers>;
-  /** To be told if it is accepted. */
-  readonly warnings: readonly string[];
-}
-
-/** What came of the file. */
-interface ImportReport {
-  accepted: number;
-  /** Jobs of ours have their ids: most likely from an earlier run. Those whose ids others have are refused. */
-  existing: number;
-  refused: number;
-  /** Jobs that may have been accepted; absent: none. `errors` has their lines and ids. */
-  unknown?: number;
-  readonly errors: {
-    readonly line: number;
-    readonly status: number | null;
-    readonly why: string;
-  }[];
-  /** How the columns of a table were taken. */
-  columns?: JobTable["columns"];
-  /** What may surprise whoever wrote the file, with its lines. */
-  warnings?: string[];
-}
+type Submit = (jobs: readonly BulkJob<AnyHandlers>[]) => Promise<LineOutcome[]>;
 
 /** Submits the jobs of the file that the operand names. */
 export const importJobs: RunProgram = async (plan, world) => {
   const { operands: [path = "-"], values, json } = plan;
   const batch = readCount("batch", values.batch, { fallback: 500, max: CHUNK_JOBS_MAX });
-  const report: ImportReport = { accepted: 0, existing: 0, refused: 0, errors: [] };
+  const { "id-prefix": prefix, again = false, "skip-imported": skips = false } = values;
+  if (again && (skips || prefix !== undefined)) {
+    throw new Error(
+      skips
+        ? "use either --again or --skip-imported"
+        : "--again can't be used with --id-prefix: to run the rows again, choose another prefix",
+    );
+  }
+  const isDryRun = values["dry-run"] === true;
+  const report = new ImportReport(world, json);
   let lacksZone = false;
-  /** Accepted jobs that another run would submit again. */
-  let repeatable = 0;
   const options: FileOptions = {
     ...tableOptions(values),
     sheet: values.sheet,
     table: (table) => {
+      report.table(table);
       lacksZone = table.lacksZone;
-      tellTable(table, report, { json, world });
+      if (lacksZone) report.warn("no row is submitted while a time lacks its zone: add --timezone");
     },
   };
-  const submit = values["dry-run"] === true ? null : submitter(plan, world);
+  const previews = new Previews(new Requester(clientOptions(plan, world)), isDryRun);
+  const steps = new ImportPlan(previews, { prefix, again, isDryRun });
+  const run = new ImportRun(report, { submit: isDryRun ? null : submitter(plan, world), skips });
+  const verb = isDryRun ? "jobs would be submitted" : "accepted";
   const progress = new Progress(world);
   const startedMs = world.nowMs();
   const choice = startedChoiceOf(values);
-  const terms = { batch, prefix: values["id-prefix"], report };
   try {
     const { jobs, bytes } = await openJobs(() => world.openFile(path), { choice, options });
-    for await (const { items, bytesRead } of batches(jobs, terms)) {
-      if (lacksZone) continue;
-      if (submit === null) await rehearse(report, items);
-      else {
-        const outcomes = await submit(items.map(({ job }) => job));
-        for (const [at, outcome] of outcomes.entries()) count(report, items[at]!, outcome);
-        repeatable += items.filter(({ job }, at) =>
-          outcomes[at]!.kind === "accepted" && job.id === undefined && !sharesKey(job)
-        ).length;
-      }
-      progress.show({ done: bytesRead, total: bytes, note: summary(report) });
+    for await (const { rows, bytesRead } of batches(jobs, { batch, report })) {
+      if (!lacksZone) await run.carryOut(rows, await steps.next(rows));
+      report.tell({ isEnd: false });
+      progress.show({ done: bytesRead, total: bytes, note: report.summary(verb) });
     }
   } catch (error) {
+    report.tell({ isEnd: true });
     if (!(error instanceof FileError || error instanceof TextError)) throw error;
-    const before = report.accepted === 0 ? "" : `; before that, ${summary(report)}`;
+    const before = report.counts.accepted === 0 ? "" : `; before that, ${report.summary(verb)}`;
     const excel = /\.csv$/i.test(path) && error instanceof TextError
       ? " (in Excel: CSV UTF-8)"
       : "";
@@ -108,27 +87,95 @@ export const importJobs: RunProgram = async (plan, world) => {
   } finally {
     progress.end();
   }
-  if (report.refused > 0 && repeatable > 0) {
-    (report.warnings ??= []).push(
-      `${repeatable} of the accepted jobs had no id, so importing the whole file again would ` +
-        "repeat them: import only the refused lines, and use --id-prefix for future files",
+  const { accepted, existing, refused, unknown } = report.counts;
+  if (isDryRun && previews.unasked !== undefined) {
+    report.warn(`only the rows' fields were checked, not which jobs exist: ${previews.unasked}`);
+  }
+  if (run.withSharedKeys > 0 && (isDryRun || refused > 0)) {
+    report.warn(
+      `${run.withSharedKeys} jobs have unique, debounce or throttle and no id: each import submits ` +
+        "them again, and that option decides whether they run",
     );
   }
-  tell(report, { json, world });
-  const ms = world.nowMs() - startedMs;
-  const done = submit === null
-    ? `${report.accepted} jobs would be submitted  ${report.refused} refused`
-    : `${summary(report)}  ${pace(report, ms)}`;
-  world.print(json ? JSON.stringify(report) : done);
-  if (report.unknown !== undefined) return EXIT.unreachable;
-  return report.refused === 0 ? EXIT.done : EXIT.refused;
+  report.tell({ isEnd: true });
+  if (!json && accepted + existing + refused === 0 && !unknown) world.complain("contains no jobs");
+  const done = report.summary(verb) +
+    (isDryRun ? "" : `  ${pace(accepted, world.nowMs() - startedMs)}`);
+  world.print(json ? JSON.stringify(report.counts) : done);
+  if (unknown !== undefined) return EXIT.unreachable;
+  return refused === 0 && !run.hasSkippedUnasked ? EXIT.done : EXIT.refused;
 };
 
+/** Carries out the steps of a plan, and reports on each row. */
+class ImportRun {
+  /** A row was left out for its content alone, which a program that repeats a file on purpose must notice. */
+  hasSkippedUnasked = false;
+  /** Accepted jobs that another import would submit again. */
+  withSharedKeys = 0;
+
+  /** `submit` is null in a dry run. */
+  constructor(
+    private readonly report: ImportReport,
+    private readonly terms: { readonly submit: Submit | null; readonly skips: boolean },
+  ) {}
+
+  async carryOut(rows: readonly JobRow[], steps: readonly Step[]): Promise<void> {
+    const jobs = steps.flatMap((step) => step.kind === "submit" ? [step.job] : []);
+    const outcomes = (await this.terms.submit?.(jobs as BulkJob<AnyHandlers>[]))?.values();
+    for (const [at, step] of steps.entries()) {
+      const { line } = rows[at]!;
+      if (step.kind === "refused") this.report.refuse({ line, status: step.status, why: step.why });
+      else if (step.kind === "exists") this.#exists(line, step);
+      else {
+        const planned = { kind: "accepted", job: { warnings: step.warnings } } as const;
+        this.#count(rows[at]!, step, outcomes?.next().value ?? planned);
+      }
+    }
+  }
+
+  #count(
+    { line, losses }: JobRow,
+    step: Extract<Step, { kind: "submit" }>,
+    outcome: LineOutcome,
+  ): void {
+    const { report } = this;
+    switch (outcome.kind) {
+      case "exists":
+        return this.#exists(line, step);
+      case "unknown":
+        return report.doubt(line, outcome.id);
+      case "refused":
+        return report.refuse({
+          line,
+          status: outcome.problem.status,
+          why: problemText(outcome.problem),
+        });
+      case "accepted": {
+        const { id, deduplicated, warnings = [] } = outcome.job;
+        report.accept(line, [...losses?.warnings ?? [], ...warnings]);
+        if (!sharesKey(step.job)) return;
+        if (step.job["id"] === undefined) this.withSharedKeys++;
+        if (!deduplicated) return;
+        report.skip(line, `makes no job of its own: the job ${id} has its key (${deduplicated})`);
+      }
+    }
+  }
+
+  #exists(line: number, { isByContent, repeats }: { isByContent: boolean; repeats?: number }) {
+    const isUnasked = isByContent && !this.terms.skips;
+    this.hasSkippedUnasked ||= isUnasked;
+    const advice = ". To run such rows again, add --again; if this is intended, --skip-imported";
+    const why = repeats !== undefined
+      ? `repeats line ${repeats}`
+      : isByContent
+      ? "imported before"
+      : "a job with the same id exists";
+    this.report.exists(line, isUnasked ? why + advice : why);
+  }
+}
+
 /** Submits jobs, and then those of them that have turned out to be items. */
-function submitter(
-  plan: Parameters<RunProgram>[0],
-  world: World,
-): (jobs: readonly BulkJob<AnyHandlers>[]) => Promise<LineOutcome[]> {
+function submitter(plan: Parameters<RunProgram>[0], world: World): Submit {
   const [client, requester] = [connect(plan, world), new Requester(clientOptions(plan, world))];
   const order = new ItemOrder();
   const submit = async (jobs: readonly BulkJob<AnyHandlers>[]) => {
@@ -149,19 +196,6 @@ function submitter(
   };
 }
 
-/** Counts what would be submitted, and what the API would refuse. */
-async function rehearse(report: ImportReport, items: readonly ImportItem[]): Promise<void> {
-  const ask = await rehearsal();
-  for (const { line, job, warnings: own } of items) {
-    const { problems, warnings } = ask(job);
-    if (problems.length > 0) refuse(report, line, { status: null, why: problems.join("; ") });
-    else {
-      report.accepted++;
-      warn(report, line, [...own, ...warnings]);
-    }
-  }
-}
-
 function tableOptions({ name, decimal, text, timezone, column = [] }: Values): TableOptions {
   if (decimal !== undefined && decimal !== "point" && decimal !== "comma") {
     throw new Error("--decimal takes point or comma");
@@ -177,123 +211,29 @@ function tableOptions({ name, decimal, text, timezone, column = [] }: Values): T
   return { name, decimal: mark, texts: text, timezone, fields: Object.fromEntries(fields) };
 }
 
-interface Telling {
-  readonly json: boolean;
-  readonly world: World;
-}
-
-function tellTable(
-  { columns, warnings, lacksZone }: Omit<JobTable, "rows">,
-  report: ImportReport,
-  { json, world }: Telling,
-): void {
-  report.columns = columns;
-  const all = [
-    ...warnings,
-    ...lacksZone ? ["no row is submitted while a time lacks its zone: add --timezone"] : [],
-  ];
-  if (all.length > 0) report.warnings = all;
-  if (json) return;
-  const rows = columns.map(({ column, field, type, first }) => {
-    return [column, field, type, first === undefined ? "" : firstChars(JSON.stringify(first), 40)];
-  });
-  world.complain(table(rows, ["COLUMN", "FIELD", "TAKEN AS", "FIRST"]));
-}
-
-function tell(report: ImportReport, { json, world }: Telling): void {
-  if (json) return;
-  const { accepted, existing, refused, unknown = 0, errors, warnings = [] } = report;
-  const failed = refused + unknown;
-  if (accepted + existing + failed === 0) world.complain("contains no jobs");
-  for (const warning of warnings) world.complain(warning);
-  for (const { line, why } of errors) world.complain(`line ${line}: ${why}`);
-  if (failed > errors.length) world.complain(`and ${failed - errors.length} more`);
-}
-
-interface BatchTerms {
-  readonly batch: number;
-  readonly prefix: string | undefined;
-  readonly report: ImportReport;
-}
-
-/** The file's jobs, so many at a time; what is none is counted as refused. */
+/** The file's jobs, so many at a time; what is none is refused. */
 async function* batches(
   jobs: AsyncIterable<FileJob>,
-  { batch, prefix, report }: BatchTerms,
-): AsyncGenerator<{ readonly items: readonly ImportItem[]; readonly bytesRead: number }> {
-  let items: ImportItem[] = [];
-  let chars = 0;
-  let bytesRead = 0;
+  { batch, report }: { readonly batch: number; readonly report: ImportReport },
+): AsyncGenerator<{ readonly rows: readonly JobRow[]; readonly bytesRead: number }> {
+  let rows: JobRow[] = [];
+  let [lines, chars, bytesRead] = [0, 0, 0];
   for await (const found of jobs) {
     bytesRead = found.bytesRead;
-    const { line, job, losses } = found;
-    if (typeof job === "string") {
-      refuse(report, line, { status: null, why: job });
-      continue;
-    }
-    items.push({
-      line,
-      job: withId(job, prefix === undefined ? undefined : `${prefix}${line}`),
-      warnings: losses?.warnings ?? [],
-    });
+    const { line, job } = found;
+    if (typeof job === "string") report.refuse({ line, status: null, why: job });
+    else if (isDeeper(job, JSON_DEPTH_MAX)) {
+      const why = `must be nested at most ${JSON_DEPTH_MAX} levels deep`;
+      report.refuse({ line, status: null, why });
+    } else rows.push({ ...found, job });
     chars += found.chars;
-    if (items.length < batch && chars < CHUNK_CHARS_MAX) continue;
-    yield { items, bytesRead };
-    [items, chars] = [[], 0];
+    if (++lines < batch && chars < CHUNK_CHARS_MAX) continue;
+    yield { rows, bytesRead };
+    [rows, lines, chars] = [[], 0, 0];
   }
-  if (items.length > 0) yield { items, bytesRead };
+  if (rows.length > 0) yield { rows, bytesRead };
 }
 
-/** Jobs that share a key have no id of their own. */
-function withId(
-  found: Exclude<FileJob["job"], string>,
-  id: string | undefined,
-): BulkJob<AnyHandlers> {
-  const job = found as BulkJob<AnyHandlers>;
-  return id === undefined || job.id !== undefined || sharesKey(job) ? job : { ...job, id };
-}
-
-function sharesKey({ unique, debounce, throttle }: BulkJob<AnyHandlers>): boolean {
-  return (unique ?? debounce ?? throttle) !== undefined;
-}
-
-function count(report: ImportReport, { line, warnings }: ImportItem, outcome: LineOutcome): void {
-  if (outcome.kind === "accepted") {
-    report.accepted++;
-    warn(report, line, [...warnings, ...outcome.job.warnings ?? []]);
-  } else if (outcome.kind === "exists") report.existing++;
-  else if (outcome.kind === "unknown") {
-    report.unknown = (report.unknown ?? 0) + 1;
-    const why = `it may have been accepted${outcome.id === null ? "" : ` as job ${outcome.id}`}`;
-    if (report.errors.length < ERRORS_TOLD_MAX) report.errors.push({ line, status: 504, why });
-  } else {refuse(report, line, {
-      status: outcome.problem.status,
-      why: problemText(outcome.problem),
-    });}
-}
-
-function warn(report: ImportReport, line: number, warnings: readonly string[]): void {
-  for (const warning of warnings) {
-    const told = report.warnings ??= [];
-    if (told.length < ERRORS_TOLD_MAX) told.push(`line ${line}: ${warning}`);
-    else if (told.length === ERRORS_TOLD_MAX) told.push("and more like these");
-  }
-}
-
-function refuse(
-  report: ImportReport,
-  line: number,
-  why: { readonly status: number | null; readonly why: string },
-): void {
-  report.refused++;
-  if (report.errors.length < ERRORS_TOLD_MAX) report.errors.push({ line, ...why });
-}
-
-function summary({ accepted, existing, refused, unknown }: ImportReport): string {
-  const there = existing === 0 ? "" : `  ${existing} there already`;
-  return `${accepted} accepted${there}  ${refused} refused${unknown ? `  ${unknown} unknown` : ""}`;
-}
-
-function pace({ accepted }: ImportReport, ms: number): string {
+function pace(accepted: number, ms: number): string {
   return `in ${(ms / 1_000).toFixed(1)} s, ${Math.round(accepted / Math.max(ms, 1) * 1_000)}/s`;
 }

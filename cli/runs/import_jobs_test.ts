@@ -29,9 +29,8 @@ Deno.test("import submits the jobs of a file, and tells which lines were refused
   assert.equal(code, 1);
   assert.match(printed.join(), /^2 accepted {2}3 refused {2}in/);
   assert.deepEqual(
-    complaints.slice(1).map((line) => line.split(":", 1)[0]),
-    ["line 3", "line 5", "line 4"]
-      .toSorted(),
+    complaints.map((line) => line.split(":", 1)[0]),
+    ["line 3", "line 4", "line 5"],
   );
   const { records } = await under.jobs.list({ filter: {}, order: "oldest", limit: 10 });
   assert.deepEqual(records.map(({ job }) => job.spec.name).toSorted(), ["a", "mail"]);
@@ -67,29 +66,65 @@ Deno.test("import --id-prefix makes nothing twice in a second run", async () => 
   assert.ok(await under.jobs.get("day-1-1") && await under.jobs.get("own"));
 });
 
-Deno.test("import --id-prefix tells jobs that are there already from ids that others have", async () => {
-  const entry = (name: string) => ({
+/** Imports with the key of a team, which has one namespace. The key "blind" may only write. */
+function teams() {
+  const entry = (name: string, namespace = name) => ({
     name,
     sha256: hashOfKey(name),
-    scopes: [...ANONYMOUS_FULL_ACCESS.scopes],
-    namespaces: [name],
+    scopes: name === "blind" ? ["write" as const] : [...ANONYMOUS_FULL_ACCESS.scopes],
+    namespaces: [namespace],
+    queue: namespace,
+    handlers: ["a"],
     expiresMs: null,
     rate: null,
   });
-  const keys = new KeyRing([entry("red"), entry("blue")]);
+  const keys = new KeyRing([entry("red"), entry("blue"), entry("blind", "red")]);
   const under = setup({
     security: { keys, limiter: new RateLimiter({ clock: new VirtualClock() }) },
   });
-  const importAs = (team: string) => {
+  return (team: string, text: string, ...args: string[]) => {
     const fetch = async (request: Request) => {
       const headers = new Headers(request.headers);
       headers.set("authorization", `Bearer ${team}`);
       return await under.gateway.fetch(new Request(request, { headers }));
     };
-    const text = `{"name":"a","queue":"${team}"}\n`.repeat(2);
-    const gateway = { ...under.gateway, fetch };
-    return imported({ ...under, gateway }, text, "--id-prefix", "day-1-");
+    return imported({ ...under, gateway: { ...under.gateway, fetch } }, text, ...args);
   };
+}
+
+Deno.test("two teams import the same row, each once, and a dry run knows what their keys forbid", async () => {
+  const importAs = teams();
+  for (
+    const [team, said] of [["red", /^1 acc/], ["blue", /^1 acc/], [
+      "blind",
+      /^0 .*1 there/,
+    ]] as const
+  ) {
+    assert.match((await importAs(team, '{"name":"a"}')).printed.join(), said);
+  }
+  const { complaints } = await importAs(
+    "red",
+    '{"name":"b"}\n{"name":"a","queue":"blue"}',
+    "--dry-run",
+  );
+  assert.match(complaints.join("\n"), /^line 1: 403 .*run b\nline 2: 403 .*blue/);
+});
+
+Deno.test("a key that may not read can't find out a job's payload by importing guesses (submit.PR1)", async () => {
+  const importAs = teams();
+  const row = (pin: number) => `{"name":"a","id":"j","payload":${pin}}`;
+  await importAs("red", row(1));
+  const told = async (team: string, pin: number) =>
+    (await importAs(team, row(pin), "--json")).printed;
+  assert.deepEqual(await told("blind", 2), await told("blind", 1));
+  assert.deepEqual(await told("blue", 2), await told("blue", 1));
+  assert.notDeepEqual(await told("red", 2), await told("red", 1));
+});
+
+Deno.test("import --id-prefix tells jobs that are there already from ids that others have", async () => {
+  const asTeam = teams();
+  const importAs = (team: string) =>
+    asTeam(team, `{"name":"a","queue":"${team}"}\n`.repeat(2), "--id-prefix", "day-1-");
   assert.equal((await importAs("red")).code, 0);
   const again = await importAs("red");
   assert.equal(again.code, 0);
@@ -134,7 +169,7 @@ Deno.test("import --dry-run tells what the API would refuse, and what it would w
   assert.deepEqual([code, printed], [1, ["2 jobs would be submitted  2 refused"]]);
   assert.match(
     complaints.join("\n"),
-    /^line 3: timeout: 30 is .*\nline 1: tags: must .*\nline 2: runAt: must/,
+    /^line 3: timeout: 30 is .*\nline 1: .*tags: must .*\nline 2: .*runAt: must/,
   );
 });
 
@@ -198,12 +233,12 @@ Deno.test("import takes jobs that list prints, but for those that have begun", a
   assert.equal((await to.ask("GET /job/j2")).status, 404);
 });
 
-Deno.test("import gives ids in the order of the lines, across its batches", async () => {
+Deno.test("import submits in the order of the lines, across its batches", async () => {
   const under = setup();
   const numbers = Array.from({ length: 30 }, (_, at) => `${at}`);
   const text = numbers.map((at) => `{"name":"a","payload":${at}}`).join("\n");
   await imported(under, text, "--batch", "7");
-  const records = [...under.jobs.records.values()].sort((a, b) => a.id < b.id ? -1 : 1);
+  const records = [...under.jobs.records.values()];
   assert.deepEqual(records.map(({ job }) => job.spec.payload), numbers);
 });
 
@@ -211,7 +246,12 @@ Deno.test("import names a job that may have been accepted, and doesn't count it 
   const statuses = [504, 401];
   const { world, printed, complaints } = fakeWorld({
     files: { jobs: '{"name":"a","id":"j1"}' },
-    fetch: () => Promise.resolve(new Response("no", { status: statuses.shift()! })),
+    fetch: (url) =>
+      Promise.resolve(
+        String(url).endsWith("/preview")
+          ? Response.json({ outcomes: [{ status: 202 }] })
+          : new Response("no", { status: statuses.shift()! }),
+      ),
   });
   assert.equal(await execute(["import", "jobs"], world, { version: "1" }), EXIT.unreachable);
   assert.match(printed.join(), /0 refused {2}1 unknown/);
@@ -237,17 +277,25 @@ Deno.test("import submits nothing while a time lacks its zone, so following its 
   }
 });
 
-Deno.test("import says when correcting the file and importing it again would repeat jobs", async () => {
+Deno.test("import says which jobs another import would submit again", async () => {
   const warns = async (text: string, ...args: string[]) =>
-    /importing the whole file again/.test(
+    /each import submits them again/.test(
       (await imported(setup(), text, ...args)).complaints.join(),
     );
-  assert.equal(await warns('{"name":"a"}\n{oops'), true);
-  assert.equal(await warns("name,priority\na,1\nb,12"), true);
-  assert.equal(await warns('{"name":"a"}\n{oops', "--id-prefix", "x"), false);
-  assert.equal(await warns('{"name":"a"}\n{oops', "--dry-run"), false);
-  assert.equal(await warns('{"name":"a","id":"1"}\n{oops'), false);
-  assert.equal(await warns('{"name":"a"}'), false);
+  const unique = '{"name":"a","unique":{"key":"k"}}';
+  assert.equal(await warns(`${unique}\n{oops`), true);
+  assert.equal(await warns(unique, "--dry-run"), true);
+  assert.equal(await warns(unique), false);
+  assert.equal(await warns('{"name":"a"}\n{oops'), false);
+});
+
+Deno.test("import --dry-run without a node checks the fields, and says so", async () => {
+  const { world, printed, complaints } = fakeWorld({
+    files: { jobs: '{"name":"a"}\n{"name":"a","tags":"b"}' },
+  });
+  assert.equal(await execute(["import", "jobs", "--dry-run"], world, { version: "1" }), 1);
+  assert.deepEqual(printed, ["1 jobs would be submitted  1 refused"]);
+  assert.match(complaints.join("\n"), /^line 2: tags: must .*\nonly the rows' fields were checked/);
 });
 
 /** A waiting job as the API shows it, and the same after it has started. */

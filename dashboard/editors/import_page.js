@@ -3,7 +3,15 @@
  * @module
  */
 import { post } from "../api.js";
-import { fieldRow, folded, listField, selectField, textField, zoneField } from "../forms/fields.js";
+import {
+  checkField,
+  fieldRow,
+  folded,
+  listField,
+  selectField,
+  textField,
+  zoneField,
+} from "../forms/fields.js";
 import { contentOf, fileField } from "../forms/file_field.js";
 import { form, readFields, writeFields } from "../forms/form.js";
 import { handlerField, loadNames, queueField } from "../forms/job_fields.js";
@@ -11,9 +19,11 @@ import { firstChars } from "../parts/cut.js";
 import { button, card, el, empty, loading, refresh, select, show, table } from "../parts/dom.js";
 import { LOCAL_ZONE, many } from "../parts/format.js";
 import { randomKey, section, writingPage } from "./editor.js";
+import { planImport } from "./import_plan.js";
 import { dryRunReport, inPageWords, submitJobs } from "./import_run.js";
 
 /** @import * as api from "../api_types.ts" */
+/** @import { Plan } from "./import_plan.js" */
 
 /** @typedef {{name: string, content: Promise<string>, fields: Record<string, string>, titles: string[]}} ChosenFile */
 
@@ -55,30 +65,39 @@ class Import {
   });
   /** @type {ChosenFile | null} */
   #file = null;
-  /** @type {api.JobFileRead | null} the latest dry run, while it is up to date */
-  #read = null;
+  /** @type {Plan | null} the latest dry run, while it is up to date */
+  #plan = null;
+  /** Part of the ids of rows that are run again. It stays until they are all submitted. */
+  #round = randomKey();
+  #drawnName = `import-${randomKey()}`;
   #reading = Promise.resolve();
   #changes = 0;
   /** The choice of a workbook's sheet, if it has several. */
   #sheet = el("div", { hidden: true, oninput: () => this.#resetColumns() });
   #options = this.#optionFields();
-  #all = fieldRow(
-    queueField(this.#names),
-    textField("Name of this import", "tag", {
-      required: true,
-      pattern: "[\\w.:\\-]{1,80}",
-      title: "Letters, digits and . _ : -",
-      value: `import-${randomKey()}`,
-      hint:
-        "Added to each job as a tag. Importing again under the same name creates no duplicates.",
+  #all = el(
+    "div",
+    { class: "form", oninput: () => this.#changed() },
+    fieldRow(
+      queueField(this.#names),
+      textField("Name of this import", "tag", {
+        required: true,
+        pattern: "[\\w.:\\-]{1,80}",
+        title: "Letters, digits and . _ : -",
+        value: this.#drawnName,
+        hint: "Added to each job as a tag.",
+      }),
+    ),
+    checkField("Run rows again that were imported before", "again", {
+      hint: "Otherwise they are left out, as long as their jobs are kept.",
     }),
   );
   #fields = el(
     "fieldset",
     { class: "form" },
     this.#options,
-    this.#columns,
     section("For all jobs", this.#all),
+    this.#columns,
   );
   node = el(
     "div",
@@ -176,8 +195,17 @@ class Import {
       if (!this.#columns.querySelector("input:focus")) {
         refresh(this.#columns, read.columns.length > 0 && this.#columnsCard(read.columns, file));
       }
-      show(this.#report, dryRunReport(read, handlers));
-      this.#offer(read);
+      const { tag = this.#drawnName, queue, again } = readFields(this.#all);
+      const plan = await planImport(read, {
+        tag,
+        queue,
+        isNamed: tag !== this.#drawnName,
+        round: again ? this.#round : null,
+        isWanted: isLatest,
+      });
+      if (!isLatest()) return;
+      show(this.#report, dryRunReport(plan, handlers));
+      this.#offer(plan);
     } catch (error) {
       if (!isLatest()) return;
       const [{ path = "", message = "", choices = [] } = {}] = error.fields ?? [];
@@ -196,13 +224,13 @@ class Import {
     }
   }
 
-  /** @param {api.JobFileRead | null} read */
-  #offer(read) {
-    this.#read = read;
-    this.#button.disabled = !read?.jobs.length;
+  /** @param {Plan | null} plan */
+  #offer(plan) {
+    this.#plan = plan;
+    this.#button.disabled = !plan?.rows.length;
     show(
       this.#button,
-      read === null ? "Submit the jobs" : `Submit ${many(read.jobs.length, "job")}`,
+      plan?.rows.length ? `Submit ${many(plan.rows.length, "job")}` : "Submit the jobs",
     );
   }
 
@@ -232,10 +260,14 @@ class Import {
   }
 
   async #submit() {
-    if (this.#read === null) return;
-    const all = readFields(this.#all);
+    if (!this.#plan?.rows.length) return;
     this.#fields.disabled = true;
-    await submitJobs(this.#read, all, this.#report).finally(() => this.#fields.disabled = false);
+    const { isComplete } = await submitJobs(this.#plan, this.#report)
+      .finally(() => this.#fields.disabled = false);
+    if (!isComplete) return;
+    this.#offer(null);
+    this.#round = randomKey();
+    writeFields(this.#all, { ...readFields(this.#all), again: false });
   }
 }
 

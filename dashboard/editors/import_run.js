@@ -1,20 +1,15 @@
 /**
  * ImportRun: what a dry run found, and the submission of its jobs.
- *
- * Intuition: a job's id is the import's name and a digest of the job, so an import that broke off can be repeated,
- * and so can one whose file was mended. An item for a list can't have an id, so that becomes its idempotency key.
  * @module
  */
 import { part, post } from "../api.js";
 import { el, link, show } from "../parts/dom.js";
-import { count, many } from "../parts/format.js";
+import { many } from "../parts/format.js";
 import { code } from "../browse/code.js";
+import { batches, whyOf } from "./import_plan.js";
 
-/** @import * as api from "../api_types.ts" */
+/** @import { Plan, PlannedRow, Reason } from "./import_plan.js" */
 
-/** Of one request. */
-const BATCH = { jobs: 500, chars: 250_000 };
-const ERRORS_SHOWN = 100;
 /** The readers name options of the command line. @type {[RegExp, string][]} */
 const OPTIONS = [
   [/^.*--name HANDLER.*/, 'Choose the handler of these jobs: no column is called "name".'],
@@ -36,131 +31,114 @@ export function inPageWords(message) {
 }
 
 /**
- * @param {api.JobFileRead} read the answer of `POST /files/jobs`
+ * @param {Plan} plan
  * @param {string[]} handlers those of this node
  */
-export function dryRunReport({ jobs, errors, warnings }, handlers) {
-  const unknown = [...new Set(jobs.map(({ job }) => String(job.name)))].filter((name) =>
+export function dryRunReport({ rows, existing, errors, warnings }, handlers) {
+  const unknown = [...new Set(rows.map(({ job }) => job.name))].filter((name) =>
     !handlers.includes(name)
   );
   const missing =
     `This node has no handler ${unknown.slice(0, 3).join(", ")}: such jobs would wait. ` +
     'If the column "name" means something else, choose a handler.';
+  const withKeys = rows.filter(({ job }) => job.id === undefined).length;
+  const repeated = `Unique, debounce or throttle decides whether ${many(withKeys, "job")} will ` +
+    "run, also if the file was imported before.";
+  const notes = [...unknown.length > 0 ? [missing] : [], ...withKeys > 0 ? [repeated] : []];
   return [
-    el("p", { class: "figure" }, `${many(jobs.length, "job")} would be submitted`),
-    [...unknown.length > 0 ? [missing] : [], ...warnings].map((text) =>
-      el("p", { class: "note" }, inPageWords(text))
-    ),
-    wrongLines(errors),
-    jobs.length > 0 &&
-    [el("h2", {}, `The first job, from line ${jobs[0].line}`), code(jobs[0].job, "The first job")],
+    el("p", { class: "figure" }, `${many(rows.length, "job")} would be submitted`),
+    [...notes, ...warnings].map((text) => el("p", { class: "note" }, inPageWords(text))),
+    leftOut({ existing, errors }),
+    rows.length > 0 &&
+    [el("h2", {}, `The first job, from line ${rows[0].line}`), code(rows[0].job, "The first job")],
   ];
 }
 
-/** @param {api.JobFileRead["errors"]} errors */
-function wrongLines(errors) {
-  if (errors.length === 0) return null;
-  const lines = errors.slice(0, ERRORS_SHOWN).map(({ line, why }) =>
-    `Line ${line}: ${inPageWords(why)}`
-  );
-  if (errors.length > lines.length) lines.push(`and ${count(errors.length - lines.length)} more`);
+/** @param {Pick<Plan, "existing" | "errors">} rows */
+function leftOut({ existing, errors }) {
   return [
-    el("p", { class: "note bad" }, `${many(errors.length, "line")} skipped`),
-    code(lines.join("\n"), "Invalid lines"),
+    errors.length > 0 && [
+      el("p", { class: "note bad" }, `${many(errors.length, "row")} refused`),
+      code(linesOf(errors), "Refused rows"),
+    ],
+    existing.length > 0 && [
+      el("p", { class: "note" }, `${many(existing.length, "row")} there already`),
+      code(linesOf(existing), "Rows that are there already"),
+    ],
   ];
 }
 
 /**
- * Submits the jobs of a dry run, and tells in `report` how far it is. It goes on when another page is opened.
- * @param {api.JobFileRead} read
- * @param {{tag: string, queue?: string}} all what every job gets
+ * Every line, in runs with the same reason.
+ * @param {Reason[]} reasons
+ */
+function linesOf(reasons) {
+  /** @type {(Reason & {last: number})[]} */
+  const runs = [];
+  for (const { line, why } of reasons.toSorted((a, b) => a.line - b.line)) {
+    const run = runs.at(-1);
+    if (run?.why === why && run.last === line - 1) run.last = line;
+    else runs.push({ line, last: line, why });
+  }
+  return runs.map(({ line, last, why }) =>
+    `${line === last ? `Line ${line}` : `Lines ${line}–${last}`}: ${inPageWords(why)}`
+  ).join("\n");
+}
+
+/**
+ * Submits the rows of a dry run, and tells in `report` how far it is. It goes on when another page is opened.
+ * @param {Plan} plan
  * @param {Element} report
  */
-export async function submitJobs({ jobs, errors }, all, report) {
-  const done = { sent: 0, accepted: 0, existing: 0, errors: [...errors] };
-  const bar = el("progress", { max: jobs.length, value: 0, "aria-label": "Submitted" });
+export async function submitJobs({ tag, rows, existing, errors }, report) {
+  const done = { sent: 0, accepted: 0, existing: [...existing], errors: [...errors] };
+  const bar = el("progress", { max: rows.length, value: 0, "aria-label": "Submitted" });
   /** @param {Event} event */
   const stay = (event) => event.preventDefault();
+  let hasFailures = false;
   show(report, el("p", { class: "figure" }, "Submitting…"), bar);
   addEventListener("beforeunload", stay);
   try {
-    for (const batch of batches(jobs)) {
-      const requests = batch.map((one) => requestOf(one, all));
-      const answer = await post("/jobs", requests);
-      done.accepted += answer.accepted;
-      const items = [];
-      for (const { index, status, takenBy, detail, errors } of answer.errors) {
-        if (isItemWithId(errors)) items.push(index);
-        else if (status === 409 && takenBy === undefined) done.existing++;
-        else done.errors.push({ line: batch[index].line, why: detail });
-      }
-      const outcomes = await submitItems(items.map((index) => requests[index]));
-      for (const [at, { status, problem }] of outcomes.entries()) {
-        if (problem) done.errors.push({ line: batch[items[at]].line, why: problem.detail });
-        else done[status === 200 ? "existing" : "accepted"]++;
+    for (const batch of batches(rows)) {
+      const { outcomes } = await post("/jobs/batch", { submissions: batch.map(submissionOf) });
+      for (const [at, { status, id, deduplicated, problem }] of outcomes.entries()) {
+        const { line, job, isItem, whyIfExists } = batch[at];
+        const exists = isItem
+          ? status === 200
+          : status === 409 && problem?.id === job.id && problem?.takenBy === undefined;
+        hasFailures ||= status === 429 || status >= 500;
+        if (exists) done.existing.push({ line, why: whyIfExists });
+        else if (problem) done.errors.push({ line, why: whyOf(problem) });
+        else if (deduplicated === undefined || isItem) done.accepted++;
+        else done.existing.push({ line, why: `the job ${id} has its key (${deduplicated})` });
       }
       bar.value = done.sent += batch.length;
     }
   } finally {
     removeEventListener("beforeunload", stay);
+    hasFailures ||= done.sent < rows.length;
     show(
       report,
       el("p", { class: "figure" }, `${many(done.accepted, "job")} submitted`),
-      done.existing > 0 &&
-        el(
-          "p",
-          { class: "note" },
-          `${count(done.existing)} not submitted: a job with that id or key already exists.`,
-        ),
-      done.sent < jobs.length &&
-        el(
-          "p",
-          { class: "note bad" },
-          "The import was interrupted. Submit again to import the rest: no job is duplicated.",
-        ),
-      wrongLines(done.errors),
-      el("p", {}, link(`/jobs?tag=${part(all.tag)}`, "Show the jobs of this import")),
+      hasFailures && el(
+        "p",
+        { class: "note bad" },
+        "The import was interrupted. Submit again to import the rest: " +
+          (rows.every(({ job }) => job.id !== undefined)
+            ? "no job is duplicated."
+            : "only rows with unique, debounce or throttle are submitted twice."),
+      ),
+      leftOut(done),
+      done.accepted > 0 &&
+        el("p", {}, link(`/jobs?tag=${part(tag)}`, "Show the jobs of this import")),
     );
     report.scrollIntoView({ block: "nearest" });
   }
+  return { isComplete: !hasFailures };
 }
 
-/**
- * Only the node knows which handlers collect, and it says so by refusing the id.
- * @param {api.Problem["errors"]} errors
- */
-function isItemWithId(errors) {
-  return errors?.length === 1 && errors[0].path === "id" && errors[0].code === "not-for-items";
-}
-
-/** @param {api.JobRequest[]} requests */
-async function submitItems(requests) {
-  if (requests.length === 0) return [];
-  const submissions = requests.map(({ id, ...job }) => ({ job, idempotencyKey: id }));
-  return (await post("/jobs/batch", { submissions })).outcomes;
-}
-
-/**
- * Jobs that share a key have no id of their own.
- * @param {api.JobFileRead["jobs"][number]} item
- * @param {{tag: string, queue?: string}} all
- * @returns {api.JobRequest}
- */
-function requestOf({ digest, job: read }, all) {
-  // The node validates it when it is submitted.
-  const job = /** @type {api.JobRequest} */ (read);
-  const id = job.unique ?? job.debounce ?? job.throttle ? undefined : `${all.tag}-${digest}`;
-  return { id, queue: all.queue, ...job, tags: [...job.tags ?? [], all.tag] };
-}
-
-/** @param {api.JobFileRead["jobs"]} jobs */
-function* batches(jobs) {
-  let from = 0;
-  let chars = 0;
-  for (const [at, item] of jobs.entries()) {
-    chars += JSON.stringify(item).length;
-    if (at + 1 - from < BATCH.jobs && chars < BATCH.chars && at + 1 < jobs.length) continue;
-    yield jobs.slice(from, at + 1);
-    [from, chars] = [at + 1, 0];
-  }
+/** @param {PlannedRow} row */
+function submissionOf({ job, isItem }) {
+  const { id, ...item } = job;
+  return isItem ? { job: item, idempotencyKey: id } : { job };
 }

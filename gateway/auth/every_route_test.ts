@@ -26,6 +26,7 @@ const BODIES: Readonly<Record<string, BodyOf>> = {
   submitJob: (id, queue) => ({ id, ...job(queue) }),
   submitJobs: (id, queue) => [{ id, ...job(queue) }],
   submitBatch: (id, queue) => ({ submissions: [{ job: { id, ...job(queue) } }] }),
+  previewJobs: (id, queue) => ({ rows: [{ job: { id, ...job(queue) } }] }),
   checkDeadlock: (id) => ({ attempt: 1, awaited: [id] }),
   waitForJobs: (id) => ({ ids: [id] }),
   retryJobs: ofQueue,

@@ -54,6 +54,7 @@ export const EXAMPLE_BODIES: Readonly<Record<string, unknown>> = {
   createWebhook: { id: "failures", ...WEBHOOK },
   putWebhook: WEBHOOK,
   replayWebhook: { from: "2025-12-01T00:00:00Z" },
+  previewJobs: { rows: [{ job: { name: "echo", id: "row-1" } }] },
   readJobFile: { content: btoa("name,to\necho,world\n") },
   readCalendarFile: { fileName: "holidays.txt", content: btoa("2027-12-25\n") },
   createKey: { name: "reports", scopes: ["read"], expires: "90d" },

@@ -50,10 +50,13 @@ export const jobFileResponseSchema = z.strictObject({
     z.strictObject({
       line: z.int(),
       job: z.record(z.string(), z.unknown()),
+      rowKey: z.string().meta({
+        description: "Stands for the row in `POST /jobs/preview`, whatever the other rows are.",
+      }),
       digest: z.string().meta({
         description:
           "A key for building the job's id. It is unique in the file and does not depend on " +
-          "the line number.",
+          "the line number, but changes with the type of a column.",
       }),
     }),
   )

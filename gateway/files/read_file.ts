@@ -10,6 +10,7 @@ import { isWorkbook, LINE_END, TextError, textOf } from "../../runtime/files/tex
 import { FileError, orFileError, SheetChoiceError } from "../../services/import/file_error.ts";
 import { type FileOptions, jobsOf } from "../../services/import/job_file.ts";
 import type { JobTable } from "../../services/import/job_table.ts";
+import { RowKeys } from "../../services/import/row_identity.ts";
 import { asChosen, type StartedChoice } from "../../services/import/started_jobs.ts";
 import { rehearsal } from "../jobs/submit/rehearsal.ts";
 import type { FileInput } from "../../services/import/file_input.ts";
@@ -73,9 +74,10 @@ async function readJobs(
   const check = await rehearsal();
   const limits = { yamlCharsMax: YAML_CHARS_MAX, unpackedBytesMax: UNPACKED_BYTES_MAX };
   const seen = new Map<string, number>();
+  const keys = new RowKeys();
   let chars = 0;
   for await (const found of jobsOf(input, { ...options, ...limits, table })) {
-    const { line, job, losses } = asChosen(found, started);
+    const { line, job, content, losses } = asChosen(found, started);
     if (jobs.length + read.errors.length === FILE_LINES_MAX) throw new FileError(TOO_MANY);
     const json = writeJson(job);
     chars += json.length;
@@ -84,7 +86,8 @@ async function readJobs(
       ? { problems: [job], warnings: [] }
       : check(job);
     if (typeof job !== "string" && problems.length === 0) {
-      jobs.push(`{"line":${line},"job":${json},"digest":"${digestOf(json, seen)}"}`);
+      const names = `"rowKey":"${keys.next(job, content)}","digest":"${digestOf(json, seen)}"`;
+      jobs.push(`{"line":${line},"job":${json},${names}}`);
     } else read.errors.push({ line, why: firstChars(problems.join("; "), WHY_CHARS_MAX) });
     if (read.warnings.length >= WARNINGS_MAX) continue;
     const lost = typeof job === "string" ? [] : losses?.warnings ?? [];

@@ -81,6 +81,21 @@ export const batchResponseSchema = z.strictObject({
   warnings,
 }).meta({ id: "BatchAnswer" });
 
+/** What submitting the rows of a file would do. */
+export const previewResponseSchema = z.strictObject({
+  outcomes: z.array(z.strictObject({
+    status: z.int().meta({
+      description: "202: the row is new. 200: its job or item exists. Otherwise it would be " +
+        "refused; with 409 and `id`, because that job or item differs from it.",
+    }),
+    id: jobId.optional().meta({ description: "The `id` to submit the job with." }),
+    isItem: z.literal(true).optional()
+      .meta({ description: "It is an item for a list, so `id` is its idempotency key." }),
+    warnings,
+    problem: problemResponseSchema.optional(),
+  })),
+}).meta({ id: "RowsPreview" });
+
 const stateCounts = z.record(z.enum(JOB_STATES), z.int());
 
 /** How many jobs there are. */

@@ -129,6 +129,12 @@ export class FakeJobService implements JobService {
     return this.#reach(() => this.records.get(id));
   }
 
+  /** It knows no items. */
+  async findHolder({ naming }: Submission): ReturnType<JobService["findHolder"]> {
+    const record = naming.kind === "own" ? await this.get(naming.id) : undefined;
+    return record && { kind: "job", record };
+  }
+
   /** The job whose id is the key, in whichever queue. */
   async findUnique({ key }: { readonly key: string }): Promise<string | undefined> {
     return (await this.get(key.slice(key.indexOf("\0") + 1)))?.id;

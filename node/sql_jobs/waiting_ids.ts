@@ -74,6 +74,7 @@ export function withWaitingIds(
       return await jobs.bulk(request);
     },
     submitAll: "passes",
+    findHolder: "passes",
     findUnique: "passes",
     list: "passes",
     counts: "passes",

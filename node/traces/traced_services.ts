@@ -50,6 +50,7 @@ function tracedJobs(traces: SpanMaker, jobs: JobService): JobService {
       });
     },
     get: "passes",
+    findHolder: "passes",
     findUnique: "passes",
     list: "passes",
     counts: "passes",

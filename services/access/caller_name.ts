@@ -38,6 +38,7 @@ function jobsWithCallerName(jobs: JobService, by: string): JobService {
     amend: (id, amendment, asked) => jobs.amend(id, amendment, { ...asked, by }),
     bulk: (request) => jobs.bulk({ ...request, by }),
     get: "passes",
+    findHolder: "passes",
     findUnique: "passes",
     list: "passes",
     counts: "passes",

@@ -69,13 +69,18 @@ function limitedJobs(
   };
   const limit = <Terms extends RetryOptions>(terms: Terms): Terms =>
     handlers === null ? terms : { ...terms, allowedHandlers: handlers };
+  const limited = (submission: Submission): Submission => {
+    const isExempt = submission.naming.kind !== "gated" && isRemoteControl(submission.spec);
+    if (!isExempt) assertHandler(submission.spec.name);
+    else if (handlers !== null) assertOnlyAsksOrRevokes(submission.spec);
+    return { ...submission, spec: { ...submission.spec, limits } };
+  };
   return decorate(jobs, {
-    submitAll: layer((submission: Submission) => {
-      const isExempt = submission.naming.kind !== "gated" && isRemoteControl(submission.spec);
-      if (!isExempt) assertHandler(submission.spec.name);
-      else if (handlers !== null) assertOnlyAsksOrRevokes(submission.spec);
-      return { ...submission, spec: { ...submission.spec, limits } };
-    }, (allowed: readonly Submission[], answer) => jobs.submitAll(allowed, answer)),
+    submitAll: layer(
+      limited,
+      (allowed: readonly Submission[], answer) => jobs.submitAll(allowed, answer),
+    ),
+    findHolder: async (submission) => await jobs.findHolder(limited(submission)),
     command: async (id, command, terms) => {
       if (command !== "cancel" && command !== "revoke") await demandOf(id);
       return await jobs.command(id, command, command === "retry" ? limit(terms ?? {}) : terms);

@@ -10,6 +10,8 @@
  */
 import { FileError } from "./file_error.ts";
 import { parseExact, type WrittenNumber } from "../../runtime/json/numbers.ts";
+import { isDeeper } from "../../runtime/json/text.ts";
+import { JSON_DEPTH_MAX } from "../limits.ts";
 
 /** A cell that says something, and its line in the file. */
 export interface Cell {
@@ -49,32 +51,58 @@ function plain(text: string): string {
   return text.normalize("NFKC").trim();
 }
 
-/** What the column is. `title` is for the message. Throws {@link FileError} where numbers stand among other things. */
-export function typeOf(title: string, cells: readonly Cell[]): ColumnType {
-  const failed = cells.find(({ text }) => FAILED.test(text));
-  if (failed !== undefined) {
-    throw new FileError(
-      `line ${failed.line}: ${title} is ${failed.text}: its formula failed; correct or clear the cell`,
-    );
-  }
+/** What the column is. Among numbers there may be cells that are none: {@link checkCell} refuses them. */
+export function typeOf(all: readonly Cell[]): ColumnType {
+  const cells = all.filter(({ text }) => !FAILED.test(text));
   if (cells.length === 0) return "text";
-  if (cells.every(({ text }) => isTrue(text) || FALSE.test(text))) return "true or false";
+  if (cells.every(({ text }) => isTruth(text))) return "true or false";
   if (cells.every(({ text }) => isStructure(text))) return "json";
   const others = cells.filter(({ text }) => !isNumber(text));
-  if (others.length === 0) return "number";
-  const [other] = others;
-  const isMoney = ({ text }: Cell) => text.length <= NUMBER_CHARS_MAX && MONEY.test(plain(text));
-  const money = others.find(isMoney);
-  const words = others.filter((cell) => !isMoney(cell));
-  const isText = words.length * 2 > cells.length ||
-    (money === undefined && words.some(({ text }) => DIGITS.test(plain(text))));
-  if (isText) return "text";
-  const { line, text } = money ?? other!;
-  throw new FileError(
-    `line ${line}: ${title} is ${JSON.stringify(text)}, which is not a plain number like the ` +
-      "rest of the column: correct it, or import the column as text with --text " +
-      `${JSON.stringify(title)}`,
+  const words = others.filter(({ text }) =>
+    text.length > NUMBER_CHARS_MAX || !MONEY.test(plain(text))
   );
+  const isText = words.length * 2 > cells.length ||
+    (words.length === others.length && words.some(({ text }) => DIGITS.test(plain(text))));
+  return isText ? "text" : "number";
+}
+
+/** Throws {@link FileError} for a cell that doesn't fit the type that {@link typeOf} has found. */
+export function checkCell(title: string, text: string, type: string): void {
+  if (FAILED.test(text)) {
+    throw new FileError(`${title} is ${text}: its formula failed; correct or clear the cell`);
+  }
+  if (type !== "number" || isNumber(text)) return;
+  throw new FileError(
+    `${title} is ${JSON.stringify(text)}, which is not a plain number like the rest of the ` +
+      `column: correct it, or import the column as text with --text ${JSON.stringify(title)}`,
+  );
+}
+
+/**
+ * What a cell may mean, whatever its neighbours are; nothing if it is only a text. Of `1.234`, the decimal number comes
+ * first.
+ */
+export function readingsOf(text: string): readonly unknown[] {
+  if (isTruth(text)) return [isTrue(text)];
+  if (isStructure(text)) {
+    return isDeeper(JSON.parse(text), JSON_DEPTH_MAX) ? [] : [parseExact(text)];
+  }
+  if (!isNumber(text)) return [];
+  const mark = markOf(plain(text));
+  const marks = mark !== "either"
+    ? [mark]
+    : plain(text).includes(".")
+    ? [".", ","] as const
+    : [",", "."] as const;
+  try {
+    return marks.map((one) => numberOf("", text, one));
+  } catch {
+    return []; // It has lost digits.
+  }
+}
+
+function isTruth(text: string): boolean {
+  return TRUE.test(text) || FALSE.test(text);
 }
 
 /** Tells whether a cell of a column of {@link ColumnType} `true or false` is true. */
@@ -110,7 +138,7 @@ export function decimalMarkOf(cells: readonly Cell[], separator?: string): Table
   const proof: Partial<Record<DecimalMark, Cell>> = {};
   let unclear: Cell | undefined;
   for (const cell of cells) {
-    const mark = markOf(plain(cell.text));
+    const mark = isNumber(cell.text) ? markOf(plain(cell.text)) : undefined;
     if (mark === "either") unclear ??= cell;
     else if (mark !== undefined) proof[mark] ??= cell;
   }

@@ -23,6 +23,8 @@ import { readYaml } from "./yaml.ts";
 export interface FileJob {
   readonly line: number;
   readonly job: Readonly<Record<string, unknown>> | string;
+  /** As in a table's row; absent: the job itself. */
+  readonly content?: (() => unknown) | undefined;
   readonly losses?: Losses;
   /** About as many characters as it takes in the file. */
   readonly chars: number;
@@ -43,7 +45,7 @@ interface Line {
   readonly bytesRead: number;
 }
 
-type Item = Pick<FileJob, "line" | "job" | "losses">;
+type Item = Pick<FileJob, "line" | "job" | "content" | "losses">;
 
 /** The jobs of a text that is read as a whole. Those of a table are made one at a time, as they are taken. */
 interface Items extends Iterable<Item> {
@@ -162,8 +164,8 @@ function tableItems(table: JobTable, options: FileOptions): Items {
   return {
     length: table.rows.length,
     *[Symbol.iterator]() {
-      for (const { line, job } of table.rows) {
-        yield typeof job === "string" ? { line, job } : itemOf(job, line);
+      for (const { line, job, content } of table.rows) {
+        yield typeof job === "string" ? { line, job } : { ...itemOf(job, line), content };
       }
     },
   };

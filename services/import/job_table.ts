@@ -2,17 +2,27 @@
  * JobTable: the jobs that the rows of a table are.
  *
  * Invariants: cli.T1. Each filled row below the header is a job or a problem. cli.T2. A cell that is empty is no field.
+ * cli.T3. A row's `content` depends on no other row.
  *
  * Not here: which rows there are (csv_rows.ts, workbook/), which field a column is (columns.ts), what its cells mean (cells.ts).
  * @module
  */
 import { isWrittenNumber, parseAsWritten } from "../../runtime/json/numbers.ts";
-import { type Cell, type DecimalMark, decimalMarkOf, isTrue, numberOf, typeOf } from "./cells.ts";
+import {
+  type Cell,
+  checkCell,
+  type DecimalMark,
+  decimalMarkOf,
+  isTrue,
+  numberOf,
+  readingsOf,
+  typeOf,
+} from "./cells.ts";
 import { type Column, columnsOf, type FieldForm } from "./columns.ts";
 import { FileError, orFileError } from "./file_error.ts";
 import { readTable } from "./csv_rows.ts";
 import type { Naming, Row, Table } from "./table.ts";
-import { dateOrderOf, needsZone, timeOf, type TimeTerms } from "./times.ts";
+import { dateOrderOf, needsZone, timeKeyOf, timeOf, type TimeTerms } from "./times.ts";
 
 /** What is said about a table beside its text. */
 export interface TableOptions extends Naming {
@@ -28,6 +38,8 @@ export interface TableRow {
   readonly line: number;
   /** Made each time that it is read: the jobs of all rows together may be far larger than the table. */
   readonly job: Readonly<Record<string, unknown>> | string;
+  /** For a row that has a job: the same, with each cell read by itself (cli.T3). */
+  readonly content?: () => unknown;
 }
 
 /** A table that was read, and how its columns were taken. */
@@ -51,7 +63,12 @@ export interface JobTable {
 }
 
 /** A column with its filled cells. */
-type Typed = Column & { readonly form: FieldForm; readonly cells: readonly Cell[] };
+type Typed = Column & {
+  readonly form: FieldForm;
+  /** Its cells have told its form. */
+  readonly isInferred?: true;
+  readonly cells: readonly Cell[];
+};
 
 const SUM = /^(grand |sub)?-?(total|totals|sum|summe|gesamt|gesamtsumme|somme|suma|totale)$/i;
 
@@ -67,10 +84,9 @@ export function jobTableOf(table: Table, options: TableOptions): JobTable {
     options.name !== undefined,
     options.fields,
   );
-  refuseUntitled(table);
   const sum = sumBelow(table.rows, taken);
-  const jobRows = sum === undefined ? table.rows : table.rows.slice(0, -1);
-  refuseFaults(jobRows, taken);
+  const problems = problemsOfRows(table, taken);
+  const jobRows = table.rows.filter((row) => row !== sum?.row && !problems.has(row));
   const typed = typedColumns(taken, jobRows, options.texts ?? []);
   const allOf = (form: FieldForm) =>
     typed.filter((column) => column.form === form).flatMap(({ cells }) => cells);
@@ -79,7 +95,7 @@ export function jobTableOf(table: Table, options: TableOptions): JobTable {
     : [];
   const { mark = options.decimal, guessed } = decimalMarkOf(numbers, table.separator);
   const { timezone } = options;
-  const terms = { name: options.name, mark, timezone, order: dateOrderOf(allOf("time")) };
+  const terms = { mark, timezone, order: dateOrderOf(allOf("time")) };
   return {
     columns: [
       ...typed.map((column) => ({
@@ -92,11 +108,14 @@ export function jobTableOf(table: Table, options: TableOptions): JobTable {
     ],
     rows: table.rows.flatMap((row) => {
       if (row !== sum?.row) {
+        const start = { row, columns: typed, name: options.name };
         return [{
           line: row.line,
           get job() {
-            return jobOf(row, typed, terms);
+            return problems.get(row) ??
+              jobOf(start, (cell, column) => valueOf(cell, column, terms));
           },
+          content: () => jobOf(start, valueAlone),
         }];
       }
       return sum.hasGap ? [] : [{
@@ -134,28 +153,34 @@ function sumBelow(rows: readonly Row[], columns: readonly Column[]) {
   return { row, word, hasGap };
 }
 
-function refuseFaults(rows: readonly Row[], columns: readonly Column[]): void {
-  for (const { line, faults = [] } of rows) {
-    for (const { at, why } of faults) {
-      const column = columns.find((column) => column.at === at);
-      if (column !== undefined) throw new FileError(`line ${line}: ${column.title} ${why}`);
+/** The rows whose cells can't be trusted, so that they say nothing of their columns either. */
+function problemsOfRows(
+  { header, rows, separator }: Table,
+  columns: readonly Column[],
+): ReadonlyMap<Row, string> {
+  const titles = new Map(columns.map(({ at, title }) => [at, title]));
+  const isLonger = ({ cells }: Row) => cells.length > header.cells.length;
+  // A separator in a cell may have pushed only an empty cell beyond the last title.
+  const isLongerOdd = separator !== undefined && rows.filter(isLonger).length * 2 <= rows.length;
+  const quoting = "put text that holds the separator in quotes";
+  const problemOf = (row: Row) => {
+    const at = row.cells.findIndex((cell, at) => cell !== "" && !header.cells[at]);
+    if (at >= 0) {
+      return `${JSON.stringify(row.cells[at])} is in column ${at + 1}, which has no title: ` +
+        `give it one, or ${separator === undefined ? "clear the cell" : quoting}`;
     }
+    if (isLongerOdd && isLonger(row)) {
+      return `has more cells than the header: ${quoting}, or remove the separator at its end`;
+    }
+    const fault = row.faults?.find(({ at }) => titles.has(at));
+    return fault === undefined ? row.problem : `${titles.get(fault.at)} ${fault.why}`;
+  };
+  const problems = new Map<Row, string>();
+  for (const row of rows) {
+    const problem = problemOf(row);
+    if (problem !== undefined) problems.set(row, problem);
   }
-}
-
-function refuseUntitled({ header, rows, separator }: Table): void {
-  const isUntitled = (cell: string, at: number) => cell !== "" && !header.cells[at];
-  const row = rows.find(({ cells }) => cells.some(isUntitled));
-  if (row === undefined) return;
-  const at = row.cells.findIndex(isUntitled);
-  throw new FileError(
-    `line ${row.line}: ${JSON.stringify(row.cells[at])} is in column ${
-      at + 1
-    }, which has no title: ` +
-      `give it one, or ${
-        separator === undefined ? "clear the cell" : "put text that holds the separator in quotes"
-      }`,
-  );
+  return problems;
 }
 
 function typedColumns(
@@ -175,7 +200,9 @@ function typedColumns(
     if (isPayload && cells.some(({ text }) => text.startsWith("{"))) {
       return { ...column, form: "json" };
     }
-    return { ...column, form: column.form ?? typeOf(column.title, cells) };
+    return column.form === undefined
+      ? { ...column, form: typeOf(cells), isInferred: true }
+      : { ...column, form: column.form };
   });
 }
 
@@ -204,19 +231,22 @@ function firstValue(column: Typed, terms: JobTerms) {
   }
 }
 
-interface JobTerms extends TimeTerms, Pick<TableOptions, "name"> {
+interface JobTerms extends TimeTerms {
   readonly mark: DecimalMark | undefined;
 }
 
-function jobOf(row: Row, columns: readonly Typed[], terms: JobTerms): TableRow["job"] {
+function jobOf(
+  { row, columns, name }: { row: Row; columns: readonly Typed[]; name: string | undefined },
+  read: (cell: Cell, column: Typed) => unknown,
+): TableRow["job"] {
   const job = emptyObject();
-  if (terms.name !== undefined) job["name"] = terms.name;
+  if (name !== undefined) job["name"] = name;
   try {
     for (const column of columns) {
       const text = row.cells[column.at];
       if (text === undefined) break;
       if (text === "") continue; // (cli.T2)
-      put(job, column, valueOf(cellOf(row, column.at), column, terms));
+      put(job, column, read(cellOf(row, column.at), column));
     }
   } catch (error) {
     if (error instanceof FileError) return error.message;
@@ -251,7 +281,21 @@ function put(job: Record<string, unknown>, { title, path }: Column, value: unkno
   }
 }
 
-function valueOf({ text, isNumber }: Cell, { title, form }: Typed, terms: JobTerms): unknown {
+/** The same for all spellings of a value, whichever type its column has (cli.T3). */
+function valueAlone({ text }: Cell, { form, path }: Typed): unknown {
+  if (form === "list") return listOf(text);
+  if (form === "text" && path[0] !== "payload") return text;
+  const [value = timeKeyOf(text) ?? text] = readingsOf(text);
+  return value;
+}
+
+function listOf(text: string): string[] {
+  return text.split(/[\s,;|]+/).filter((part) => part !== "");
+}
+
+function valueOf({ text, isNumber }: Cell, column: Typed, terms: JobTerms): unknown {
+  const { title, form, isInferred } = column;
+  if (isInferred) checkCell(title, text, form);
   switch (form) {
     case "text":
       return text;
@@ -260,7 +304,7 @@ function valueOf({ text, isNumber }: Cell, { title, form }: Typed, terms: JobTer
     case "true or false":
       return isTrue(text);
     case "list":
-      return text.split(/[\s,;|]+/).filter((part) => part !== "");
+      return listOf(text);
     case "json":
       return orFileError(`${title} is not JSON`, () => parseAsWritten(text));
     case "time":

@@ -144,15 +144,8 @@ Deno.test("readJobTable() stops at what could mean two things, and says where an
       /^line 2: 1\.234 could have a thousands separator or a decimal separator: use --decimal/,
     ],
     ["name;n\na;12,5\na;12.5", /^12\.5 \(line 3\) has a decimal point and 12,5 \(line 2\)/],
-    ["name,n\na,1\na,2\na,ca. 3", /^line 4: n is "ca. 3", .*--text "n"/],
-    ["name,n\na,1\na,2\na,n\/a", /^line 4: n is "n\/a"/],
-    ["name,n\na,1\na,n/a", /^line 3: n is "n\/a"/],
-    ["name,n\na,$1.50\na,$2.50", /^line 2: n is "\$1.50"/],
-    ["name,n\na,#N/A", /^line 2: n is #N\/A: its formula failed/],
-    ["name,n\na,1,2", /^line 2: "2" is in column 3, which has no title/],
     ["name,queue,Queue\na,b,c", /^the columns queue and Queue both map to queue/],
     ["name,payload,quue\na,1,2", /^the column quue is not a job field: did you mean queue\?/],
-    ['name,n\na,"1\na,2', /^is not a table: Quote Not Closed/],
     ["customer,n\na,1", /^is neither JSON nor a table of jobs: .*--name/],
   ];
   for (const [text, message] of cases) {
@@ -163,6 +156,51 @@ Deno.test("readJobTable() stops at what could mean two things, and says where an
     payload: { n: 1234 },
   }]);
   assert.deepEqual(await jobs("name,n\na,1.234"), [{ name: "a", payload: { n: 1.234 } }]);
+});
+
+Deno.test("readJobTable() refuses a bad row alone, which then says nothing of its columns (cli.T1)", async () => {
+  const cases: [string, RegExp][] = [
+    ["a,ca. 3,x", /^n is "ca. 3", .*--text "n"/],
+    ["a,n/a,x", /^n is "n\/a"/],
+    ["a,$1.50,x", /^n is "\$1.50"/],
+    ["a,#N/A,x", /^n is #N\/A: its formula failed/],
+    ["a,1,#N/A", /^note is #N\/A: its formula failed/],
+    ["a,007,x,y", /^"y" is in column 4, which has no title/],
+    ["a,1,5,", /^has more cells than the header/],
+    ['a,1,5" disk', /^has a quote in the middle of a cell:/],
+    ['a,1,"Big" Joe', /^has a quote in the middle of a cell:/],
+  ];
+  const good = { name: "a", payload: { n: 1, note: "x\ny" } };
+  for (const [row, why] of cases) {
+    const text = ["name,n,note", 'a,1,"x\ny"', row, 'a,1,"x\ny"'].join("\n");
+    const [first, bad, last] = await jobs(text);
+    assert.deepEqual([first, last], [good, good], row);
+    assert.match(bad, why);
+    assert.deepEqual((await readJobTable(text, {})).rows.map(({ line }) => line), [2, 4, 5]);
+  }
+});
+
+Deno.test("readJobTable() takes nothing behind a quote that stays open, and says where it opens", async () => {
+  for (const rest of ["a,3\na,4\n", 'a,"3"\na,4']) {
+    const { rows } = await readJobTable(`name,n\na,1\n\na,"2\n${rest}`, {});
+    assert.deepEqual(rows.map(({ line }) => line), [2, 4]);
+    assert.match(
+      String(rows[1]?.job),
+      /^has a quote that isn't closed.*lines 4 to 6 can't be read/,
+    );
+  }
+});
+
+Deno.test("readJobTable() doesn't take a row with unquoted separators for the header", async () => {
+  await assert.rejects(
+    jobs("who\nAnn\nCy, Jr.\nDi\nEd", { name: "a" }),
+    /line 3 has more cells than the rows around it/,
+  );
+  assert.deepEqual(await jobs("x;y\n1,5;2,5\n3,5;4,5", { name: "a" }), [
+    { name: "a", payload: { x: 1.5, y: 2.5 } },
+    { name: "a", payload: { x: 3.5, y: 4.5 } },
+  ]);
+  assert.equal((await jobs("Title\nwho,n\nDi,1\nEd", { name: "a" })).length, 2);
 });
 
 Deno.test("readJobTable() refuses rows that are no job", async () => {

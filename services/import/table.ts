@@ -11,6 +11,8 @@ import { isName } from "./columns.ts";
 export interface Row {
   readonly line: number;
   readonly cells: readonly string[];
+  /** Why it can't be divided into cells; it has none then. */
+  readonly problem?: string;
   /** The places of the cells that a workbook stores as numbers. Their decimal mark is a point. */
   readonly numbers?: readonly number[];
   /** The cells of a workbook that have no reliable value; `why` follows the column's title. */

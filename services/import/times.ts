@@ -32,6 +32,7 @@ const MONTH_NAMES =
     " ",
   );
 const MONTHS = 12;
+const TIME_CHARS_MAX = 64;
 const CLOCK = /^(?:,? |T)(\d{1,2})(:\d{2}(?::\d{2}(?:[.,]\d{1,9})?)?)(?: ?([AP])M)?$/i;
 
 /** What comes first in the table's dates. Throws {@link FileError} where it cannot be told. */
@@ -90,6 +91,19 @@ export function timeOf(title: string, text: string, { timezone, order }: TimeTer
     ? "daylight saving skips that time"
     : "daylight saving repeats that time; add an offset, as in 2027-10-31T02:30:00+01:00";
   throw new FileError(`${title} is ${text}, but in ${timezone} ${why}`);
+}
+
+/**
+ * One text for all spellings of a time, whatever the zone and the other cells are; undefined: it is no time. A date that
+ * may begin with the day or the month counts as one that begins with the month.
+ */
+export function timeKeyOf(text: string): string | undefined {
+  if (text.length > TIME_CHARS_MAX || !/\d{4}/.test(text)) return undefined;
+  const atMs = parseInstant(text);
+  if (atMs !== undefined) return `${atMs} UTC`;
+  const localMs = parseLocalTime(plainTime(text, "month")) ??
+    parseLocalTime(plainTime(text, "day"));
+  return localMs === undefined ? undefined : `${localMs} local`;
 }
 
 /** A date, or a date and a time, with its numbers in the order and length of ISO 8601; else what is none. */

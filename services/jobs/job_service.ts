@@ -64,6 +64,7 @@ import { flowOfId, isPlainRetry } from "./in_flow/outlook.ts";
 import { readNewParents } from "./in_flow/parent_results.ts";
 import { flowFollowUp, onceRetried, resumeFlows, retryInFlow } from "./in_flow/resume.ts";
 import { JobReader } from "./job_reader.ts";
+import { findHolder } from "./submit/name_holder.ts";
 import { purgeWithDescendants } from "./descendants/walk.ts";
 import { isJobId } from "./submit/job_ids.ts";
 import type { PurgeOutcome } from "./purge.ts";
@@ -187,6 +188,13 @@ class Jobs implements JobService {
     const stored = snapshot && recordOf(snapshot, this.#recordContext());
     const record = stored && this.#withDeclaredRules(stored);
     return record?.waiting ? (await this.#explained([record]))[0] : record;
+  }
+
+  findHolder(submission: Submission): ReturnType<JobService["findHolder"]> {
+    return findHolder(
+      { ...this.#recordContext(), system: this.#system, reader: this.#reader },
+      submission,
+    );
   }
 
   async findUnique({ key, queue }: UniqueKeyQuery): Promise<string | undefined> {

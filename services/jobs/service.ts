@@ -138,6 +138,14 @@ export type SubmitOutcome =
     readonly unshared?: DedupRule["mode"];
   };
 
+/** What has the id or the idempotency key of a submission. */
+export type NameHolder =
+  | { readonly kind: "job"; readonly record: JobRecord }
+  /** `isSame`: it came of the same request. */
+  | { readonly kind: "item"; readonly isSame: boolean }
+  /** The id is not the caller's; `why` is for people. */
+  | { readonly kind: "others"; readonly why: string };
+
 /** A signal for a job. */
 export interface SignalRequest extends Pick<RequestedBy, "onBehalfOf"> {
   readonly name: string;
@@ -293,6 +301,8 @@ export interface QueueUse {
 export interface JobService {
   /** Submits jobs in their order, and answers each by itself (submit.L1). Never throws. */
   submitAll(submissions: readonly Submission[], answer: SubmitAnswer): void;
+  /** What has the job's own id, or the item's name. It submits nothing, but rejects if the caller may not submit this. */
+  findHolder(submission: Submission): Promise<NameHolder | undefined>;
   get(id: string): Promise<JobRecord | undefined>;
   /** The id of the latest job of a unique key, while that is unfinished or holds the key. */
   findUnique(query: UniqueKeyQuery): Promise<string | undefined>;

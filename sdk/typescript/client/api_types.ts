@@ -67,6 +67,26 @@ export interface paths {
         readonly patch?: never;
         readonly trace?: never;
     };
+    readonly "/jobs/preview": {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        readonly get?: never;
+        readonly put?: never;
+        /**
+         * Tell which rows of an import are new, exist or would be refused
+         * @description Submits nothing. Quotas and the keys of `unique`, `debounce` and `throttle` are only checked by a submission.
+         */
+        readonly post: operations["previewJobs"];
+        readonly delete?: never;
+        readonly options?: never;
+        readonly head?: never;
+        readonly patch?: never;
+        readonly trace?: never;
+    };
     readonly "/jobs/wait": {
         readonly parameters: {
             readonly query?: never;
@@ -3080,6 +3100,22 @@ export interface components {
             /** @description Warnings about settings that may not behave as you expect. */
             readonly warnings?: readonly string[];
         };
+        readonly RowsPreview: {
+            readonly outcomes: readonly {
+                /** @description 202: the row is new. 200: its job or item exists. Otherwise it would be refused; with 409 and `id`, because that job or item differs from it. */
+                readonly status: number;
+                /** @description The `id` to submit the job with. */
+                readonly id?: components["schemas"]["JobId"];
+                /**
+                 * @description It is an item for a list, so `id` is its idempotency key.
+                 * @constant
+                 */
+                readonly isItem?: true;
+                /** @description Warnings about settings that may not behave as you expect. */
+                readonly warnings?: readonly string[];
+                readonly problem?: components["schemas"]["Problem"];
+            }[];
+        };
         readonly WaitRequest: {
             readonly ids: readonly string[];
         };
@@ -5052,7 +5088,9 @@ export interface components {
                 readonly job: {
                     readonly [key: string]: unknown;
                 };
-                /** @description A key for building the job's id. It is unique in the file and does not depend on the line number. */
+                /** @description Stands for the row in `POST /jobs/preview`, whatever the other rows are. */
+                readonly rowKey: string;
+                /** @description A key for building the job's id. It is unique in the file and does not depend on the line number, but changes with the type of a column. */
                 readonly digest: string;
             }[];
             readonly errors: readonly {
@@ -6420,6 +6458,7 @@ export type ScheduleTiming = components['schemas']['ScheduleTiming'];
 export type ZonedMoment = components['schemas']['ZonedMoment'];
 export type BulkAnswer = components['schemas']['BulkAnswer'];
 export type BatchAnswer = components['schemas']['BatchAnswer'];
+export type RowsPreview = components['schemas']['RowsPreview'];
 export type WaitRequest = components['schemas']['WaitRequest'];
 export type DeadlockChecked = components['schemas']['DeadlockChecked'];
 export type DeadlockCheck = components['schemas']['DeadlockCheck'];
@@ -6771,6 +6810,45 @@ export interface operations {
                 };
                 content: {
                     readonly "application/json": components["schemas"]["BatchAnswer"];
+                };
+            };
+            /** @description Refused */
+            readonly default: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    readonly previewJobs: {
+        readonly parameters: {
+            readonly query?: never;
+            readonly header?: never;
+            readonly path?: never;
+            readonly cookie?: never;
+        };
+        readonly requestBody: {
+            readonly content: {
+                readonly "application/json": {
+                    readonly rows: readonly {
+                        readonly job: components["schemas"]["JobRequest"];
+                        /** @description From `POST /files/jobs`. A job without an `id`, `unique`, `debounce` or `throttle` gets an id that is made of it. */
+                        readonly rowKey?: string;
+                    }[];
+                };
+            };
+        };
+        readonly responses: {
+            /** @description The outcome of each row, in order */
+            readonly 200: {
+                headers: {
+                    readonly [name: string]: unknown;
+                };
+                content: {
+                    readonly "application/json": components["schemas"]["RowsPreview"];
                 };
             };
             /** @description Refused */

@@ -72,7 +72,25 @@ export class NamespacedJobs implements JobService {
     this.feed = new NamespacedFeed(jobs.feed, namespaces);
   }
 
-  readonly submitAll: SubmitAll = layer((submission: Submission) => {
+  readonly submitAll: SubmitAll = layer(
+    (submission: Submission) => this.#within(submission),
+    (allowed: readonly Submission[], answer) =>
+      this.jobs.submitAll(allowed, (at, result) => {
+        if (
+          result instanceof Error || !("record" in result) || this.#isVisible(result.record)
+        ) answer(at, result);
+        else answer(at, { kind: "taken", id: result.record.id, why: TAKEN_BY_OTHERS });
+      }),
+  );
+
+  async findHolder(submission: Submission): ReturnType<JobService["findHolder"]> {
+    const holder = await this.jobs.findHolder(this.#within(submission));
+    return holder?.kind === "job" && !this.#isVisible(holder.record)
+      ? { kind: "others", why: TAKEN_BY_OTHERS }
+      : holder;
+  }
+
+  #within(submission: Submission): Submission {
     const { namespaces } = this;
     const { spec, naming } = submission;
     assertInNamespaces(namespaces, spec.queue);
@@ -81,13 +99,7 @@ export class NamespacedJobs implements JobService {
       spec: { ...spec, namespaces },
       naming: namespaceKey(naming, [spec.queue]),
     };
-  }, (allowed: readonly Submission[], answer) =>
-    this.jobs.submitAll(allowed, (at, result) => {
-      if (
-        result instanceof Error || !("record" in result) || this.#isVisible(result.record)
-      ) answer(at, result);
-      else answer(at, { kind: "taken", id: result.record.id, why: TAKEN_BY_OTHERS });
-    }));
+  }
 
   async get(id: string): Promise<JobRecord | undefined> {
     const record = await this.jobs.get(id);

@@ -59,7 +59,7 @@ Deno.test("a date that a workbook stores as ISO text keeps its offset", async ()
   ]);
 });
 
-Deno.test("a workbook that can't be read reliably is refused with the cause", async () => {
+Deno.test("a workbook or a row that can't be read reliably is refused with the cause", async () => {
   const cases: [string, RegExp, object?][] = [
     ["openpyxl_problems.xlsx", /^has the sheets "Uncalculated", .*: choose one with --sheet$/],
     ["openpyxl_problems.xlsx", /^has no data in a sheet named "May", only in/, { sheet: "May" }],
@@ -76,7 +76,8 @@ Deno.test("a workbook that can't be read reliably is refused with the cause", as
     ["password.xlsx", /^is protected by a password/],
   ];
   for (const [name, problem, options] of cases) {
-    assert.match((await read(sample(name), options)).problem, problem);
+    const { problem: ofFile, errors: [ofRow] = [] } = await read(sample(name), options);
+    assert.match(ofFile ?? `line ${ofRow.line}: ${ofRow.why}`, problem);
   }
   assert.match((await read(sample("xlsxwriter.xlsx").subarray(0, 3_000))).problem, /incomplete/);
   assert.match((await read(Buffer.from("<html><table>"), { name: "a" })).problem, /XML or HTML/);

@@ -51,7 +51,7 @@ import { jobChangeOf } from "../../events/buffered_feed.ts";
 import { recordOf, recordOfState } from "../record.ts";
 import type { JobRecord } from "../requests.ts";
 import { createWithinQuota, reserveChange } from "../reserve_quota.ts";
-import type { JobNaming, SubmitOutcome } from "../service.ts";
+import type { JobNaming, Submission, SubmitOutcome } from "../service.ts";
 import { isSameRequest } from "./fingerprint.ts";
 import { agreeOnLine } from "./item_lines.ts";
 import { KeyLines, type Rounds, type Waiting } from "./key_lines.ts";
@@ -106,7 +106,8 @@ export class Collector {
   }
 }
 
-function idOf(naming: JobNaming): string | undefined {
+/** The `id` of an item that has a name. */
+export function idOf(naming: JobNaming): string | undefined {
   if (naming.kind === "own") return itemIdOf(`id ${naming.id}`);
   return naming.kind === "idempotent" ? itemIdOf(`key ${naming.key}`) : undefined;
 }
@@ -413,13 +414,18 @@ function repeatedOutcome(
   receipt: Receipt,
   record: JobRecord,
 ): SubmitOutcome {
-  if (naming.kind !== "idempotent") return { kind: "replayed", record };
+  return isSameItem({ spec, naming }, receipt)
+    ? { kind: "replayed", record }
+    : { kind: "key-reused", id: record.id };
+}
+
+/** Tells whether the receipt of an item's name came of the same request. */
+export function isSameItem({ spec, naming }: Submission, receipt: Receipt): boolean {
+  if (naming.kind !== "idempotent") return true;
   const { withoutWait, rounded } = naming;
-  const isSame = isSameRequest(receipt.fingerprint, { exact: spec.fingerprint, rounded }) ||
+  return isSameRequest(receipt.fingerprint, { exact: spec.fingerprint, rounded }) ||
     withoutWait !== undefined &&
-      (receipt.withoutWait ?? receipt.fingerprint)?.startsWith(withoutWait);
-  if (!isSame) return { kind: "key-reused", id: record.id };
-  return { kind: "replayed", record };
+      (receipt.withoutWait ?? receipt.fingerprint)?.startsWith(withoutWait) === true;
 }
 
 /** A crashed actor is restarted and may get the message again, so the outcome is as unknown as after a deadline. */

@@ -58,8 +58,8 @@ export async function followsList({ page, complaints, url, client }: Visit): Pro
     .setInputFiles({ name: "events.csv", mimeType: "text/csv", buffer });
   await press("Submit 2 jobs");
   await sees("2 jobs submitted");
-  await press("Submit 2 jobs");
-  await sees("2 not submitted");
+  await page.getByLabel("Name of this import", { exact: true }).fill("later");
+  await sees("2 rows there already");
 
   const items = [1, 2, 3, 4, 5].map((n) => ({ n }));
   await page.goto(`${url}/#/jobs/${encodeURIComponent(id)}`);

@@ -83,8 +83,9 @@ async function importsSheet(user: User): Promise<void> {
   await user.sees(`${all} jobs submitted`);
   const mended = [titles, "7;acme;1,25;02.02.2099 09:00", ...rows].join("\r\n");
   await user.upload("File of jobs", { name: "customers.csv", text: mended });
-  await user.press(`Submit ${(ROWS + 1).toLocaleString("en")} jobs`);
-  await user.sees(`${all} not submitted`);
+  await user.sees(`${all} rows there already`);
+  await user.press("Submit 1 job");
+  await user.sees("1 job submitted");
   assert.equal(await total(), ROWS + 1);
   const [last] = (await user.stored("/jobs?tag=feb&limit=1"))["jobs"] as Record<string, unknown>[];
   assert.deepEqual(last?.["payload"], { customer: 7, tenant: "acme", amount: 1.25 });

@@ -341,6 +341,7 @@ export const CASES: readonly Case[] = [
     "POST /jobs/wait",
     "POST /job/{id}/deadlock-check",
     "POST /schedule/preview",
+    "POST /jobs/preview",
     "POST /files/jobs",
     "POST /files/calendar",
     "POST /webhook/{id}/test",

@@ -1,0 +1,109 @@
+/**
+ * ImportPlan: decides for each row whether it is submitted, and under which id. A dry run and an import go by the same plan.
+ *
+ * Not here: what makes two rows the same (import/row_identity.ts).
+ * @module
+ */
+import type { FileJob } from "../../services/import/job_file.ts";
+import { rowIdOf, RowKeys, sharesKey } from "../../services/import/row_identity.ts";
+import type { Preview, PreviewRow, Previews } from "./import_preview.ts";
+
+type Job = PreviewRow["job"];
+
+/** A row that has a job. */
+export type JobRow = FileJob & { readonly job: Job };
+
+/** What becomes of a row. `isByContent`: only its content says that it exists. */
+export type Step =
+  | {
+    readonly kind: "submit";
+    readonly job: Job;
+    readonly isByContent: boolean;
+    readonly warnings: readonly string[];
+  }
+  | { readonly kind: "exists"; readonly isByContent: boolean; readonly repeats?: number }
+  | { readonly kind: "refused"; readonly status: number | null; readonly why: string };
+
+/** The options that concern the plan. */
+export interface PlanTerms {
+  readonly prefix: string | undefined;
+  readonly again: boolean;
+  readonly isDryRun: boolean;
+}
+
+/** A row with what names it: its own id, the prefix and its line, its content, or the key of an option. */
+interface Named extends PreviewRow {
+  readonly line: number;
+  readonly by: "id" | "line" | "content" | "option";
+}
+
+export class ImportPlan {
+  readonly #keys = new RowKeys();
+  /** The rows with an id of their own that are to be submitted, and that the node doesn't have yet. */
+  readonly #ids = new Map<unknown, Named>();
+  /** The first line whose numbered id belongs to a different job. */
+  #movedLine: number | undefined;
+
+  constructor(private readonly previews: Previews, private readonly terms: PlanTerms) {}
+
+  /** The steps of the next rows of the file. Those before them have been carried out, unless this is a dry run. */
+  async next(rows: readonly JobRow[]): Promise<Step[]> {
+    if (!this.terms.isDryRun) this.#ids.clear();
+    const named = rows.map((row) => this.#named(row));
+    const previews = await this.previews.of(named);
+    this.#movedLine ??= named.find(({ by }, at) => by === "line" && differs(previews[at]!))?.line;
+    return named.map((row, at) => this.#stepOf(row, previews[at]!));
+  }
+
+  #named({ line, job: written, content }: JobRow): Named {
+    const { prefix } = this.terms;
+    const job = written["id"] === null ? { ...written, id: undefined } : written;
+    if (job["id"] === undefined && sharesKey(job)) return { line, job, by: "option" };
+    if (job["id"] === undefined && prefix !== undefined) {
+      return { line, job: { ...job, id: `${prefix}${line}` }, by: "line" };
+    }
+    const rowKey = this.#keys.next(written, content);
+    return { line, job, rowKey, by: job["id"] === undefined ? "content" : "id" };
+  }
+
+  #stepOf(row: Named, preview: Preview): Step {
+    const { job, by, rowKey } = row;
+    const { status, why = "", warnings = [] } = preview;
+    const { again, isDryRun } = this.terms;
+    const isByContent = by === "content";
+    const mayExist = status === 200 || differs(preview) || this.previews.unasked !== undefined;
+    // The client accepts a few forms that the API doesn't, so the submission has the last word on those.
+    const isNew = status === 202 || status === 400 && !isDryRun;
+    if (isByContent && again && mayExist && (isNew || status !== 400)) {
+      return { kind: "submit", job, isByContent, warnings };
+    }
+    if (status === 200) return { kind: "exists", isByContent };
+    if (!isNew) {
+      const advice = isByContent && differs(preview) ? ". To run it anyway, add --again" : "";
+      return { kind: "refused", status, why: why + advice };
+    }
+    if (by === "line" && this.#movedLine !== undefined) {
+      return {
+        kind: "refused",
+        status: null,
+        why: `may have moved and have a job already, because line ${this.#movedLine} has changed ` +
+          "since the import with this prefix: import the new rows from a file of their own",
+      };
+    }
+    const earlier = by === "id" ? this.#ids.get(job["id"]) : undefined;
+    if (earlier !== undefined) {
+      return earlier.rowKey === rowKey ? { kind: "exists", isByContent, repeats: earlier.line } : {
+        kind: "refused",
+        status: null,
+        why: `id: ${job["id"]} belongs to the different row in line ${earlier.line}`,
+      };
+    }
+    if (by === "id" && status === 202) this.#ids.set(job["id"], { ...row, job: {} });
+    const id = isByContent ? preview.id ?? rowIdOf(rowKey!, job["queue"]) : job["id"];
+    return { kind: "submit", job: { ...job, id }, isByContent, warnings };
+  }
+}
+
+function differs({ status, id }: Preview): boolean {
+  return status === 409 && id !== undefined;
+}
