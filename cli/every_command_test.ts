@@ -89,7 +89,8 @@ async function run(
   name: string,
   [id, queue]: readonly [id: string, queue: string],
 ): Promise<{ readonly code: number; readonly said: string }> {
-  const thing = { id, ...jobOf(queue) };
+  // An import refuses the id of a different job.
+  const thing = { id: id === "blue-one" ? "blue-new" : id, ...jobOf(queue) };
   const ofFile = name === "apply" ? [{ id, every: "2h", job: jobOf(queue) }] : thing;
   const { world, printed, complaints } = fakeWorld({
     files: { [FILE]: JSON.stringify(ofFile) },

@@ -89,7 +89,7 @@ class Import {
       }),
     ),
     checkField("Run rows again that were imported before", "again", {
-      hint: "Otherwise they are left out, as long as their jobs are kept.",
+      hint: "(otherwise they are left out, as long as their jobs are kept)",
     }),
   );
   #fields = el(

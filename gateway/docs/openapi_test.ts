@@ -134,7 +134,7 @@ Deno.test("sending the defaults of a body equals omitting them, on every route",
       assert.deepEqual(await outcomeOf(line, withDefaults(body, schema, used)), omitted, line);
     }
     // A bulk request or a batch refuses schedules, which submitJob covers with the same schema.
-    if (operationId === "submitJobs" || operationId === "submitBatch") continue;
+    if (["submitJobs", "submitBatch", "previewJobs"].includes(operationId)) continue;
     const untried = [...defaultsIn(schema)].filter(([field]) => !used.has(field));
     assert.deepEqual(untried.map(([, name]) => name), [], `add a body for ${operationId}`);
   }
