@@ -12,7 +12,7 @@ const COMMAND = /^(POST|PUT|PATCH|DELETE) \/(job|flow|queue|\w+\/(pause|resume))
 /** What no case draws, with all of its fields, and why. */
 const NOT_DRAWN: Readonly<Record<string, readonly string[]>> = {
   "the simulator draws schedules, but not through the API": ["job schedule", "bulk scheduleId"],
-  "it changes nothing": ["POST /jobs/wait", "POST /job/{id}/deadlock-check"],
+  "it changes nothing": ["POST /jobs/wait", "POST /jobs/preview", "POST /job/{id}/deadlock-check"],
   "it only selects jobs, by the remote worker that has run them": ["bulk worker"],
   "they order a client's batches, and `deno task bullmq` sends them through the client": [
     "POST /jobs/batch serial",

@@ -85,14 +85,16 @@ export function previewRoute(deps: PreviewDeps): Route {
     handle: async ({ body: { rows }, raw }, caller) => {
       const [pacer, sender] = [new Pacer(deps.clock), senderOf(raw)];
       await prepareFingerprints(rows.map(({ job }) => job), pacer);
-      const parsed = [];
-      for (const row of rows) {
-        parsed.push({ row, named: namedOf(row, { ...deps, caller }) });
-        await pacer.pause();
-      }
+      const parsed = await pacer.map(
+        rows,
+        (row) => ({ row, named: namedOf(row, { ...deps, caller }) }),
+      );
+      // Rows that are read at the same time share a pause.
+      let paused: Promise<unknown> | undefined;
+      const pause = () => paused ??= pacer.pause()?.then(() => paused = undefined);
       const outcomes = await mapConcurrently(parsed, async ({ row: { job }, named }) => {
         if (named instanceof Problem) return refused(named);
-        const outcome = await outcomeOf(named, { job, caller, pacer }).catch((error) => {
+        const outcome = await outcomeOf(named, { job, caller, pause }).catch((error) => {
           if (!(error instanceof Refused)) throw error;
           return refused(failureProblem(error, { ...deps, where: `POST ${PATH}` }));
         });
@@ -133,10 +135,14 @@ function isItemWithId({ more: { errors = [] } }: Problem): boolean {
 
 async function outcomeOf(
   { submission, id, isOfContent }: Named,
-  { job, caller, pacer }: { readonly job: unknown; readonly caller: Caller; readonly pacer: Pacer },
+  { job, caller, pause }: {
+    readonly job: unknown;
+    readonly caller: Caller;
+    readonly pause: () => unknown;
+  },
 ): Promise<Outcome> {
   const holder = await caller.jobs.findHolder(submission);
-  await pacer.pause();
+  await pause();
   const name = {
     ...(id !== undefined && { id }),
     ...(submission.naming.kind === "idempotent" && { isItem: true as const }),
