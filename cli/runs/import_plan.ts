@@ -11,7 +11,7 @@ import type { Preview, PreviewRow, Previews } from "./import_preview.ts";
 type Job = PreviewRow["job"];
 
 /** A row that has a job. */
-export type JobRow = FileJob & { readonly job: Job };
+export type JobRow = Omit<FileJob, "job"> & { readonly job: Job };
 
 /** What becomes of a row. `isByContent`: only its content says that it exists. */
 export type Step =

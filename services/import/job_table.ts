@@ -106,7 +106,7 @@ export function jobTableOf(table: Table, options: TableOptions): JobTable {
       })),
       ...leftOut.map((column) => ({ column, field: "-", type: "left out" })),
     ],
-    rows: table.rows.flatMap((row) => {
+    rows: table.rows.flatMap((row): TableRow[] => {
       if (row !== sum?.row) {
         const start = { row, columns: typed, name: options.name };
         return [{
