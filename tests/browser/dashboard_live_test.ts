@@ -1,6 +1,8 @@
 /** Open pages of the dashboard say what is true now, and leave their user in place. */
 import { PLACE_STEPS } from "./dashboard/place.ts";
+import { outlivesRestart } from "./dashboard/restart.ts";
 import { PARENT, TRUTH_CONFIG, TRUTH_STEPS } from "./dashboard/truth.ts";
+import { hasRedis } from "../../tools/redis.ts";
 import { openPage } from "../support/browser.ts";
 import { browserTest, runSteps, USUAL_LOOK } from "../support/dashboard_look.ts";
 import { Workspace } from "../support/workspace.ts";
@@ -14,3 +16,7 @@ browserTest("open pages are true, and keep their user's place", async (test, bro
     ...TRUTH_STEPS,
   });
 });
+
+if (await hasRedis()) {
+  browserTest("every page is current again after a restart of its node", outlivesRestart);
+}
