@@ -291,7 +291,12 @@ function context({ path, query, params, view, signal }) {
 
 function sidebar() {
   const live = el("div", { class: "live" }, el("i", {}), el("span", {}, ""));
-  onStreamState((state) => showLive(live, state));
+  /** @type {StreamState} */
+  let stream = "off";
+  // Events may go on coming while nothing can be read.
+  const draw = () => showLive(live, find("[data-outage]", main) ? "outage" : stream);
+  onStreamState((state) => (stream = state, draw()));
+  setInterval(draw, 1_000);
   const icon = /** @type {HTMLLinkElement} */ (find('link[rel="icon"]')).href;
   return el(
     "header",
@@ -336,11 +341,12 @@ const LIVE = {
   connecting: ["live-wait", "Connecting"],
   live: ["live-on", "Live"],
   refused: ["live-bad", "No live events"],
+  outage: ["live-bad", "Not up to date"],
 };
 
 /**
  * @param {HTMLElement} node
- * @param {StreamState} state
+ * @param {keyof typeof LIVE} state
  */
 function showLive(node, state) {
   const [kind, text] = LIVE[state];

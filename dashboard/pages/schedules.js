@@ -32,6 +32,7 @@ import {
   table,
   toast,
 } from "../parts/dom.js";
+import { keepingPlace } from "../parts/place.js";
 import { count, fullMoment, many, moment, span, zonedClock } from "../parts/format.js";
 import { areValuesHidden } from "../settings.js";
 import { hiddenValue } from "../parts/hidden_values.js";
@@ -39,7 +40,7 @@ import { errorText } from "../parts/job_error.js";
 import { took } from "../parts/job_times.js";
 import { ledgerCard, madeLink } from "../parts/schedule_ledger.js";
 import { PROBLEM_TITLES, problemsNote, scheduleProblemsNote } from "../parts/schedule_problems.js";
-import { code } from "../browse/code.js";
+import { keptCode } from "../browse/code.js";
 
 /** @import * as api from "../api_types.ts" */
 /** @import { Page } from "../app.js" */
@@ -229,6 +230,7 @@ export function schedulePage(page) {
   const [id] = page.params;
   const path = /** @type {const} */ (`/schedule/${part(id)}`);
   const after = Number(page.query.cursor) || undefined;
+  const code = keptCode();
   let drawn = "";
   const load = async () => {
     try {
@@ -241,7 +243,7 @@ export function schedulePage(page) {
       const now = JSON.stringify([schedule, next, ledger, runs.map(({ version }) => version)]);
       if (now === drawn) return;
       drawn = now;
-      draw(page, { schedule, next, runs, ledger, load });
+      draw(page, { schedule, next, runs, ledger, load, code });
     } catch (error) {
       drawn = "";
       if (!page.signal.aborted) showFailure(page.view, error, load);
@@ -253,18 +255,16 @@ export function schedulePage(page) {
 
 /**
  * @param {Page} page
- * @param {api.ScheduleNext & {ledger: api.ScheduleOccurrences, schedule: api.Schedule, runs: readonly api.Job[], load: () => unknown}} options
+ * @param {api.ScheduleNext & {ledger: api.ScheduleOccurrences, schedule: api.Schedule, runs: readonly api.Job[], load: () => unknown, code: ReturnType<typeof keptCode>}} options
  */
-function draw(page, { schedule, next, runs, ledger, load }) {
+function draw(page, { schedule, next, runs, ledger, load, code }) {
   const head = page.head(schedule.id, switches(schedule, load));
   head.children[0].after(badge(schedule.state));
   head.prepend(crumb("/schedules", "Schedules"));
   const jobs = link(`/jobs?scheduleId=${part(schedule.id)}`, "Show jobs");
   const { error } =
     runs.find(({ id, state }) => id === schedule.last?.jobId && state === "failed") ?? {};
-  refresh(
-    page.view,
-    head,
+  const body = () =>
     el(
       "div",
       { class: "stack" },
@@ -287,9 +287,9 @@ function draw(page, { schedule, next, runs, ledger, load }) {
           : card("Graph", {}, planGraph(schedule.flow ?? {})),
       ),
       ledgerCard(page, ledger, schedule),
-      templateCard(schedule),
-    ),
-  );
+      templateCard(schedule, code),
+    );
+  keepingPlace(page.view, () => show(page.view, head, body()));
 }
 
 /**
@@ -305,8 +305,9 @@ function nextRuns({ state }, times) {
 /**
  * What it submits.
  * @param {api.Schedule} schedule
+ * @param {ReturnType<typeof keptCode>} code
  */
-function templateCard({ job, flow, valuesHidden }) {
+function templateCard({ job, flow, valuesHidden }, code) {
   const title = job ? "Job" : "Flow";
   const hidden = valuesHidden && hiddenValue("Payloads and metadata are");
   return card(title, {}, el("div", { class: "stack" }, hidden, code(job ?? flow, title)));

@@ -358,7 +358,7 @@ export function empty(title, ...hint) {
 export function failure(error, again) {
   const node = el(
     "div",
-    { class: "failure", role: "alert" },
+    { class: "failure", role: "alert", "data-outage": isOutage(error) },
     el("p", { class: "empty-title" }, error.title ?? "Something went wrong"),
     el("p", {}, error.message),
     error.status === 401
@@ -428,7 +428,8 @@ export function badge(state, kind = state) {
   return el("span", { class: `badge ${kind}` }, el("i", { "aria-hidden": "true" }), state);
 }
 
-const toasts = el("div", { class: "toasts", role: "status", "aria-live": "polite" });
+/** @type {HTMLElement | undefined} */
+let toastList;
 
 /**
  * Says something for some seconds. `kind` is "good" or "bad".
@@ -436,6 +437,11 @@ const toasts = el("div", { class: "toasts", role: "status", "aria-live": "polite
  * @param {string} [kind]
  */
 export function toast(text, kind = "good") {
+  const toasts = toastList ??= el("div", {
+    class: "toasts",
+    role: "status",
+    "aria-live": "polite",
+  });
   // An open dialog covers all else.
   const top = [...document.querySelectorAll("dialog[open]")].at(-1) ?? document.body;
   if (top !== document.body) top.addEventListener("close", () => document.body.append(toasts));

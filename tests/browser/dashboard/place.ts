@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { picture, setLook } from "../../support/browser.ts";
 import type { Step, Visit } from "../../support/dashboard_look.ts";
 import { send } from "../../support/dashboard_node.ts";
+import { eventually } from "../../support/eventually.ts";
 import type { Page } from "../deps.ts";
 
 const OUTAGE = "The node is not responding";
@@ -15,6 +16,7 @@ const focusedName = (page: Page) => page.evaluate("document.activeElement.ariaLa
 async function cutOff({ page, complaints, url }: Visit): Promise<() => Promise<void>> {
   await page.route(`${url}/**`, (route) => route.abort());
   await page.getByText(OUTAGE).waitFor();
+  await page.locator(".side").getByText("Not up to date").waitFor();
   return async () => {
     await page.unrouteAll();
     await page.getByText(OUTAGE).waitFor({ state: "detached" });
@@ -34,9 +36,12 @@ export const PLACE_STEPS: Record<string, Step> = {
     const { page, url, client } = visit;
     await client.complete([await client.submit({ id: "done", name: "echo" })]);
     const path = `${url}/job/done`;
-    await page.route(path, (route) => route.abort());
+    let tries = 0;
+    await page.route(path, (route) => (tries++, route.abort()));
     await page.goto(`${url}/#/jobs/done`);
     await page.getByText(OUTAGE).waitFor();
+    // The job's first event brings a second reading.
+    await eventually(() => tries >= 2 || undefined, { what: "the second reading" });
     await page.unrouteAll();
     await page.locator(".page-head .badge.completed").waitFor();
     await (await cutOff(visit))();
@@ -150,6 +155,17 @@ export const PLACE_STEPS: Record<string, Step> = {
     assert.equal(await table.evaluate((box) => box.scrollLeft), 123);
     assert.equal(await focusedName(page), "Pause worker second");
     await page.evaluate("document.styleSheets[0].deleteRule(0)");
+  },
+
+  async "a schedule's payload stays folded"({ page, url, client }) {
+    const job = { name: "echo", payload: { to: ["ann", "bob"] } };
+    await send(client, "PUT /schedule/folded", { every: "7d", job });
+    await page.goto(`${url}/#/schedules/folded`);
+    const fold = page.getByRole("button", { name: 'Contents of "payload"' });
+    await fold.click();
+    await send(client, "POST /schedule/folded/pause", {});
+    await page.locator(".page-head .badge.paused").waitFor();
+    assert.equal(await fold.getAttribute("aria-expanded"), "false");
   },
 
   async "a group's page updates while its stack trace is read"({ page, url, client }) {

@@ -14,12 +14,12 @@ export const TRUTH_CONFIG = {
   },
 };
 
-/** One child is held, and then the other fails. */
+/** Its child is held, and it fails at a signal. */
 export const PARENT = `
 export default { name: "parent", isolation: "inline", retry: { attempts: 1 }, async run(ctx) {
   await Promise.all([
     ctx.call("fail", null, { name: "held", retry: { attempts: 1, exhausted: "hold" } }),
-    ctx.call("fail", null, { name: "failing", delay: "1s", retry: { attempts: 1 } }),
+    ctx.waitFor("give-up").then(() => { throw new Error("given up"); }),
   ]);
 } };`;
 
@@ -152,12 +152,17 @@ export const TRUTH_STEPS: Record<string, Step> = {
 
   async "a parent that has given up waits for its children, not for a slot"({ page, url, client }) {
     await client.submit({ id: "parent", name: "parent" });
+    await eventually(async () => {
+      const { body } = await client.get<{ failures: { held: boolean }[] }>("/failures");
+      return body.failures.some(({ held }) => held) || undefined;
+    }, { what: "the child to be held" });
+    await send(client, "POST /job/parent/signal/give-up", null);
     const held = await eventually(async () => {
       const { waiting } = await client.job("parent");
       return waiting?.reason === "held-child"
         ? (waiting as { blockedBy?: string }).blockedBy
         : undefined;
-    }, { what: "the held child" });
+    }, { what: "the parent to give up" });
     // Shorter waits have no row.
     await pause(IDLE_MS_MIN);
     const waits = page.locator(".timeline .entry").filter({ hasText: /^\s*(Wait|Gap)/ });
