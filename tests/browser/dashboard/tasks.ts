@@ -344,6 +344,7 @@ async function worksByKeyboard(user: User): Promise<void> {
     }
   };
   await user.follow("Flows");
+  await page.getByRole("heading", { name: "Flows", exact: true }).waitFor();
   await keyboard.type("cj");
   const typed = { Handler: "echo", Payload: `[${LONG_NUMBER}]`, "After a delay": "1 moon" };
   for (const [label, text] of Object.entries(typed)) {
@@ -361,6 +362,7 @@ async function worksByKeyboard(user: User): Promise<void> {
   await keyboard.type("j\n");
   await user.sees(LONG_NUMBER);
   await page.getByRole("button", { name: "Cancel…" }).press("Enter");
+  await page.waitForSelector("dialog");
   await page.goBack();
   await page.waitForSelector("dialog", { state: "detached" });
 }
