@@ -26,7 +26,7 @@ const STATES =
 const SHOWN_MAX = 50;
 const COLUMNS = [
   { label: "Tenant", kind: "lead wrap" },
-  { label: "Queue" },
+  { label: "Queue", kind: "wrap" },
   { label: "Running", kind: "num" },
   { label: "Pending", kind: "num" },
   { label: "Retrying", kind: "num" },
