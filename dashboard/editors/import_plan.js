@@ -43,6 +43,11 @@ export async function planImport(read, terms) {
   for (const batch of batches(read.jobs)) {
     if (!terms.isWanted()) break;
     const rows = batch.map(({ rowKey, job: written }) => {
+      if (rowKey === undefined) {
+        throw new Error(
+          "A node of an older release has read the file. Try again after its upgrade.",
+        );
+      }
       // The node validates it.
       const job = /** @type {api.JobRequest} */ (written);
       return { rowKey, job: { queue, ...job, tags: [...job.tags ?? [], tag] } };

@@ -50,7 +50,7 @@ export const jobFileResponseSchema = z.strictObject({
     z.strictObject({
       line: z.int(),
       job: z.record(z.string(), z.unknown()),
-      rowKey: z.string().meta({
+      rowKey: z.string().optional().meta({
         description: "Stands for the row in `POST /jobs/preview`, whatever the other rows are.",
       }),
       digest: z.string().meta({

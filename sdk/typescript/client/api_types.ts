@@ -5089,7 +5089,7 @@ export interface components {
                     readonly [key: string]: unknown;
                 };
                 /** @description Stands for the row in `POST /jobs/preview`, whatever the other rows are. */
-                readonly rowKey: string;
+                readonly rowKey?: string;
                 /** @description A key for building the job's id. It is unique in the file and does not depend on the line number, but changes with the type of a column. */
                 readonly digest: string;
             }[];
