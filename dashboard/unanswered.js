@@ -60,7 +60,5 @@ export class Write {
 
 /** A text that nobody else has; `randomUUID` is missing on pages that came unencrypted. */
 export function randomKey() {
-  return [...crypto.getRandomValues(new BigUint64Array(2))].map((half) => half.toString(36)).join(
-    "",
-  );
+  return crypto.getRandomValues(new BigUint64Array(1))[0].toString(36);
 }

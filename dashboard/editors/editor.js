@@ -178,11 +178,6 @@ export function section(title, ...fields) {
   return el("section", { class: "card form" }, el("h2", {}, title), fields);
 }
 
-/** A text that nobody else has; `randomUUID` is missing on pages that came unencrypted. */
-export function randomKey() {
-  return crypto.getRandomValues(new BigUint64Array(1))[0].toString(36);
-}
-
 /**
  * For `catch`: a refusal that names a thing that exists links to it.
  * @param {"job" | "flow"} thing

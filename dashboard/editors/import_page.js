@@ -18,7 +18,8 @@ import { handlerField, loadNames, queueField } from "../forms/job_fields.js";
 import { firstChars } from "../parts/cut.js";
 import { button, card, el, empty, loading, refresh, select, show, table } from "../parts/dom.js";
 import { LOCAL_ZONE, many } from "../parts/format.js";
-import { randomKey, section, writingPage } from "./editor.js";
+import { randomKey } from "../unanswered.js";
+import { section, writingPage } from "./editor.js";
 import { planImport } from "./import_plan.js";
 import { dryRunReport, inPageWords, submitJobs } from "./import_run.js";
 
