@@ -114,7 +114,7 @@ export class GroupBranch {
 
   #choose() {
     if (this.#seconds.value === "") {
-      const jobs = [...this.#jobs.values()].filter((one) => "id" in one);
+      const jobs = [...this.#jobs.values()].filter((one) => "state" in one);
       this.#seconds.value = String(slowSecondsOf(jobs));
     }
     this.#turnTo(0);
@@ -188,7 +188,7 @@ export class GroupBranch {
     const jobs = await Promise.all(ids.map(async (id) => {
       const known = this.#jobs.get(id);
       const isSettled = known !== undefined && !all &&
-        ("id" in known ? known.state === "completed" : isRefused(known) && !isAwaited);
+        ("state" in known ? known.state === "completed" : isRefused(known) && !isAwaited);
       const job = isSettled ? known : await get(`/job/${part(id)}`, {}, this.tree.signal)
         .catch((/** @type {Failure} */ error) => known && !isRefused(error) ? known : error);
       return /** @type {const} */ ([id, job]);

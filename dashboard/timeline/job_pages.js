@@ -120,7 +120,7 @@ export function isRefused({ status = 0 }) {
  * @returns {api.Job | {why: string}}
  */
 export function memberOf(group, read) {
-  if ("id" in read) {
+  if ("submittedBy" in read) {
     return "fanOut" in group || read.submittedBy === group.by ? read : {
       why: "Another job has this id. Either the id was taken, so that nothing was created, " +
         "or the submitted job has been deleted.",

@@ -17,7 +17,10 @@ Deno.test("a job counts as submitted only if it names its parent", () => {
   assert.equal(told({ id: "a", submittedBy: "p" }), '{"id":"a","submittedBy":"p"}');
   assert.match(told({ id: "a", submittedBy: null }), /Another job has this id/);
   assert.match(told({ id: "a", submittedBy: "q" }), /Another job has this id/);
-  assert.match(told({ status: 404 }), /An item of a list, a signal .* and a duplicate/);
+  assert.match(
+    told({ status: 404, id: undefined }),
+    /An item of a list, a signal .* and a duplicate/,
+  );
 });
 
 /** Searches in these answers. */
