@@ -4,6 +4,7 @@
  */
 import { decodeJob, encodeJob, encodeSpec, JOB_KIND } from "../../actors/job/codec.ts";
 import type { JobState } from "../../actors/job/state.ts";
+import { NO_WAITS } from "../../actors/job/waits/state.ts";
 import { wrapStore } from "../../runtime/store/wrapped_driver.ts";
 import type { Mutation } from "./mutation.ts";
 
@@ -13,8 +14,11 @@ export const REPAIR_MUTATIONS: readonly Mutation[] = [
     name: "kept-keys-forgotten",
     breaks: "a child that is called again after an undo gets a new idempotency key",
     repairs: true,
+    // No keys are kept of a child that has continued as new. The parent's own record is seldom loaded in time.
     wire: withLoadedJobs((job) =>
-      job.waits?.keptCalls ? { ...job, waits: { ...job.waits, keptCalls: {} } } : job
+      job.spec.isAttached && job.state === "failed"
+        ? { ...job, waits: { ...job.waits ?? NO_WAITS, continuedAtMs: job.finishedAtMs! } }
+        : job
     ),
   },
   {
@@ -43,7 +47,7 @@ function withLoadedJobs(change: (job: JobState) => JobState): NonNullable<Mutati
     ...wrapStore(store, (_op, work) => work()),
     load: async (ids, options) =>
       (await store.load(ids, options)).map((stored) => {
-        if (stored?.kind !== JOB_KIND) return stored;
+        if (stored?.kind !== JOB_KIND || stored.body === "") return stored;
         const job = decodeJob(stored);
         const changed = change(job);
         return changed === job
