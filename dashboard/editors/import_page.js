@@ -15,13 +15,14 @@ import {
 import { contentOf, fileField } from "../forms/file_field.js";
 import { form, readFields, writeFields } from "../forms/form.js";
 import { handlerField, loadNames, queueField } from "../forms/job_fields.js";
+import { forImport } from "../parts/advice.js";
 import { firstChars } from "../parts/cut.js";
 import { button, card, el, empty, loading, refresh, select, show, table } from "../parts/dom.js";
 import { LOCAL_ZONE, many } from "../parts/format.js";
 import { randomKey } from "../unanswered.js";
 import { section, writingPage } from "./editor.js";
 import { planImport } from "./import_plan.js";
-import { dryRunReport, inPageWords, submitJobs } from "./import_run.js";
+import { dryRunReport, submitJobs } from "./import_run.js";
 
 /** @import * as api from "../api_types.ts" */
 /** @import { Plan } from "./import_plan.js" */
@@ -216,7 +217,7 @@ class Import {
         el(
           "p",
           { class: "note" },
-          path === "content" ? inPageWords(`The file: ${message}`) : error.message,
+          path === "content" ? forImport(`The file: ${message}`) : error.message,
         ),
         Object.keys(file.fields).length > 0 &&
           button("Reset the columns", () => (this.#resetColumns(), this.#changed())),

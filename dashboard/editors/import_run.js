@@ -3,32 +3,13 @@
  * @module
  */
 import { part, post } from "../api.js";
+import { forImport } from "../parts/advice.js";
 import { el, link, show } from "../parts/dom.js";
 import { many } from "../parts/format.js";
 import { code } from "../browse/code.js";
 import { batches, whyOf } from "./import_plan.js";
 
 /** @import { Plan, PlannedRow, Reason } from "./import_plan.js" */
-
-/** The readers name options of the command line. @type {[RegExp, string][]} */
-const OPTIONS = [
-  [/^.*--name HANDLER.*/, 'Choose the handler of these jobs: no column is called "name".'],
-  [/import the column as text with --text .*/, 'name the column under "Text columns"'],
-  [/choose one with --sheet/, 'choose one under "Sheet"'],
-  [/Leave such jobs out with --skip-started.*/, 'Choose what happens to it under "Exported jobs".'],
-  [/--text/, '"Text columns"'],
-  [/use --decimal point or --decimal comma/, 'choose the "Decimal mark"'],
-  [/--decimal comma/, 'a comma as "Decimal mark"'],
-  [/specify one, as in --timezone Europe\/Berlin/, 'choose one under "Time zone"'],
-];
-
-/**
- * A reader's message, with the fields of this page.
- * @param {string} message
- */
-export function inPageWords(message) {
-  return OPTIONS.reduce((text, [option, label]) => text.replace(option, label), message);
-}
 
 /**
  * @param {Plan} plan
@@ -47,7 +28,7 @@ export function dryRunReport({ rows, existing, errors, warnings }, handlers) {
   const notes = [...unknown.length > 0 ? [missing] : [], ...withKeys > 0 ? [repeated] : []];
   return [
     el("p", { class: "figure" }, `${many(rows.length, "job")} would be submitted`),
-    [...notes, ...warnings].map((text) => el("p", { class: "note" }, inPageWords(text))),
+    [...notes, ...warnings].map((text) => el("p", { class: "note" }, forImport(text))),
     leftOut({ existing, errors }),
     rows.length > 0 &&
     [el("h2", {}, `The first job, from line ${rows[0].line}`), code(rows[0].job, "The first job")],
@@ -81,7 +62,7 @@ function linesOf(reasons) {
     else runs.push({ line, last: line, why });
   }
   return runs.map(({ line, last, why }) =>
-    `${line === last ? `Line ${line}` : `Lines ${line}–${last}`}: ${inPageWords(why)}`
+    `${line === last ? `Line ${line}` : `Lines ${line}–${last}`}: ${forImport(why)}`
   ).join("\n");
 }
 

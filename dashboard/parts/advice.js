@@ -3,8 +3,10 @@
  * @module
  */
 
-/** @type {[words: RegExp, here: string][]} */
-const WORDS = [
+/** @typedef {[words: RegExp, here: string][]} Wordings */
+
+/** @type {Wordings} */
+export const WORDS = [
   [/with PUT \/calendar\/[^\s,]+/, "on the page Calendars"],
   [/; "orrery calendar events FILE" lists them/, ""],
   [/run: orrery queue \S+ --reset --dry-run/, "choose Reset on the page Queues"],
@@ -16,7 +18,29 @@ const WORDS = [
   [/(?<=^must be a duration \()ms as a number, or text like/, "such as"],
 ];
 
+/** The readers of files name options of the command line. @type {Wordings} */
+export const IMPORT_WORDS = [
+  [/^.*--name HANDLER.*/, 'Choose the handler of these jobs: no column is called "name".'],
+  [/import the column as text with --text .*/, 'name the column under "Text columns"'],
+  [/choose one with --sheet/, 'choose one under "Sheet"'],
+  [/Leave such jobs out with --skip-started.*/, 'Choose what happens to it under "Exported jobs".'],
+  [/--text/, '"Text columns"'],
+  [/use --decimal point or --decimal comma/, 'choose the "Decimal mark"'],
+  [/--decimal comma/, 'a comma as "Decimal mark"'],
+  [/specify one, as in --timezone Europe\/Berlin/, 'choose one under "Time zone"'],
+];
+
 /** @param {string} message of the node */
 export function forPage(message) {
-  return WORDS.reduce((text, [words, here]) => text.replace(words, here), message);
+  return reworded(message, WORDS);
+}
+
+/** @param {string} message about a file of jobs, or one of its rows */
+export function forImport(message) {
+  return reworded(forPage(message), IMPORT_WORDS);
+}
+
+/** @param {string} message @param {Wordings} wordings */
+function reworded(message, wordings) {
+  return wordings.reduce((text, [words, here]) => text.replace(words, here), message);
 }
