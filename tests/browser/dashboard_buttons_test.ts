@@ -42,6 +42,8 @@ const EXPECTED = [
     "/key",
     "/webhook",
     "/alerts/test",
+    "/alerts/ID/silence",
+    "/alerts/ID/close",
     "/jobs/retry",
     "/workers/pause",
   ],
@@ -178,7 +180,11 @@ class Search {
       return await page.locator("dialog[open]:not([data-seen])").count() > 0 ? "dialog" : undefined;
     }
     for (const { request, status, text } of lost) {
-      if (status < 300) this.written.add(request.replace(`-${round}/`, "-N/"));
+      const kind = request.replace(`-${round}/`, "-N/").replace(
+        /(?<=\/alerts\/).+(?=\/(silence|close)$)/,
+        "ID",
+      );
+      if (status < 300) this.written.add(kind);
       else if (status !== 409) fault(`this test's request is refused: ${text}`);
     }
     await this.#clickAt(place, 2);
