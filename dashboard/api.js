@@ -8,7 +8,9 @@
 import { compareClocks } from "./clock_offset.js";
 import { createParser } from "./deps.js";
 import { toast } from "./parts/dom.js";
+import { span } from "./parts/format.js";
 import { clickEnded } from "./parts/press.js";
+import { fetchUntilSilent } from "./silence.js";
 import { Write } from "./unanswered.js";
 
 /** @import * as api from "./api_types.ts" */
@@ -25,7 +27,7 @@ import { Write } from "./unanswered.js";
  */
 /** @typedef {"off" | "connecting" | "live" | "refused"} StreamState */
 /** @typedef {RequestInit & {headers: Record<string, string>}} Init */
-/** @typedef {Partial<api.Problem> & {id?: string, repeatable?: boolean}} Problem */
+/** @typedef {Partial<api.Problem> & {id?: string, repeatable?: boolean, mayBeDone?: boolean}} Problem */
 
 const KEY = "orrery.key";
 const RECONNECT_MS = { min: 500, max: 10_000 };
@@ -44,6 +46,8 @@ export class ApiError extends Error {
     this.status = status;
     /** Of what exists in place of the thing that was to be created. */
     this.id = problem.id;
+    /** This write, or an earlier try of it, may have taken effect although its answer never came. */
+    this.mayBeDone = problem.mayBeDone ?? false;
     this.fields = problem.errors ?? [];
     this.title = problem.title ?? `HTTP ${status}`;
   }
@@ -51,7 +55,11 @@ export class ApiError extends Error {
 
 /** @type {Set<() => void>} ends the wait of each stream that is to connect again */
 const pauses = new Set();
-/** @type {Map<string, ReturnType<typeof write>>} the same write again gets the answer of the one that is under way */
+/**
+ * The latest write to each thing, while it is under way: the same write again gets its answer. After another one, as in
+ * Pause, Resume, Pause, it is meant anew.
+ * @type {Map<string, {name: string, answer: ReturnType<typeof write>}>}
+ */
 const underWay = new Map();
 let declined = false;
 /** @typedef {(options: {refused: boolean, garbled: boolean, signIn?: string}) => Promise<string | null>} KeyPrompt */
@@ -135,7 +143,7 @@ const REDIRECTED = {
 async function send(path, init) {
   try {
     const sentMs = Date.now();
-    const response = await fetch(here(path), {
+    const response = await fetchUntilSilent(here(path), {
       ...init,
       credentials: "same-origin",
       headers: headers(init.headers),
@@ -145,8 +153,8 @@ async function send(path, init) {
     if (response.type === "opaqueredirect") return Response.json(REDIRECTED, { status: 302 });
     compareClocks(response.headers.get("date"), { sentMs, receivedMs: Date.now() });
     return response;
-  } catch (error) {
-    return notResponding(error);
+  } catch {
+    return notResponding(init);
   }
 }
 
@@ -156,16 +164,18 @@ const UNREACHABLE = {
 };
 const UNANSWERED = {
   ...UNREACHABLE,
+  mayBeDone: true,
   detail:
     "The node can't be reached, or its answer was lost, so this may have been done. You can try again.",
 };
 
 /**
- * @param {Error} error
+ * @param {Init} init
  * @returns {never}
  */
-function notResponding(error) {
-  throw error.name === "AbortError" ? error : new ApiError(0, UNREACHABLE);
+function notResponding({ signal }) {
+  signal?.throwIfAborted();
+  throw new ApiError(0, UNREACHABLE);
 }
 
 /**
@@ -195,11 +205,14 @@ export async function call(method, path, { query, body, signal } = {}) {
     return json;
   }
   const name = `${method} ${address} ${init.body}`;
-  const answer = underWay.get(name) ??
-    write(address, init, new Write(method, address, Object(body)))
-      .finally(() => underWay.delete(name));
-  underWay.set(name, answer);
-  return await answer;
+  const thing = String(path).replace(/\/[^/]*$/, "");
+  const latest = underWay.get(thing);
+  if (latest?.name === name) return await latest.answer;
+  const answer = write(address, init, new Write(method, address, Object(body)));
+  underWay.set(thing, { name, answer });
+  return await answer.finally(() =>
+    underWay.get(thing)?.answer === answer && underWay.delete(thing)
+  );
 }
 
 /**
@@ -216,7 +229,8 @@ async function write(address, init, attempt) {
   const { status, ok } = response;
   attempt.ended(status, ok ? {} : json);
   if (response.headers.has("idempotency-replayed")) {
-    toast("Your earlier try had arrived, so it was not done a second time");
+    const age = span(attempt.ageMs);
+    toast(`Your earlier try, ${age} ago, had arrived, so it was not done a second time`);
   }
   if (ok) return json;
   throw new ApiError(status, attempt.isRepetition ? afterLostAnswer(status, json) : json);
@@ -230,7 +244,7 @@ async function write(address, init, attempt) {
  */
 function afterLostAnswer(status, problem) {
   /** @param {string} detail */
-  const saying = (detail) => ({ ...problem, errors: [], detail });
+  const saying = (detail) => ({ ...problem, errors: [], detail, mayBeDone: true });
   if (problem.type?.endsWith("key-reused")) {
     return saying(
       "Your earlier try had arrived, with the values that it had then. Nothing was done now. " +
@@ -244,7 +258,7 @@ function afterLostAnswer(status, problem) {
     );
   }
   return status === 404 || status === 409
-    ? saying(`Your earlier try got no answer, but may have taken effect: ${problem.detail}`)
+    ? saying(`Your earlier try got no answer, but may have taken effect: ${problem.detail}.`)
     : problem;
 }
 
@@ -259,7 +273,7 @@ async function exchange(address, init) {
     sentKey = sessionStorage.getItem(KEY);
     response = await send(address, init);
   }
-  const text = await response.text().catch(notResponding);
+  const text = await response.text().catch(() => notResponding(init));
   await clickEnded();
   init.signal?.throwIfAborted();
   return { response, json: parse(text, asWritten) };
@@ -347,7 +361,7 @@ export async function follow(path, { onEvents, onState, after = null, signal }) 
     onState("connecting");
     try {
       const more = { accept: "text/event-stream", ...(last !== null && { "last-event-id": last }) };
-      const response = await fetch(here(path), {
+      const response = await fetchUntilSilent(here(path), {
         headers: headers(more),
         signal,
         credentials: "same-origin",

@@ -36,7 +36,9 @@ export class Write {
     const earlier = lost.get(this.#name);
     const nowMs = Date.now();
     const { key, sentMs } = this.#first = earlier ?? { key: randomKey(), sentMs: nowMs };
-    const ageS = Math.max(1, Math.ceil((nowMs - sentMs) / 1_000));
+    /** Since the first try. */
+    this.ageMs = nowMs - sentMs;
+    const ageS = Math.max(1, Math.ceil(this.ageMs / 1_000));
     this.isRepetition = earlier !== undefined;
     /** @type {Record<string, string>} */
     this.headers = {

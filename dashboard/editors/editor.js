@@ -26,7 +26,7 @@ import { settings } from "../settings.js";
 
 /** The pause in typing after which the preview follows, ms. */
 const PREVIEW_MS = 200;
-/** @type {Map<string, {node: Element, toggle: Element} & Pick<Editor, "resume">>} by address */
+/** @type {Map<string, {node: Element, toggle: Element} & Pick<Editor, "resume">>} by key and address */
 const drafts = new Map();
 
 /**
@@ -60,8 +60,10 @@ export async function writingPage(page, { title, back }, make) {
  * @param {() => Promise<Editor> | Editor} load
  */
 export function editorPage(page, place, load) {
-  const address = location.hash;
+  const { hash } = location;
   writingPage(page, place, async (head) => {
+    // A refused key is replaced without a reload, perhaps by somebody else's.
+    const address = `${(await settings())?.key.name} ${hash}`;
     const draft = drafts.get(address);
     const { node, toggle } = draft ?? openEditor(await load(), { address, back: place.back[0] });
     await draft?.resume?.();

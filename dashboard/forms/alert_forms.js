@@ -104,6 +104,8 @@ export async function editChannel(channel, tested) {
     show(own, channelFields(/** @type {api.AlertChannel["type"]} */ (target.value)));
     for (const box of findAll("input", own)) if (box.type === "checkbox") box.checked = true;
   };
+  /** The name under which this form may have saved it already. */
+  let ownName = name;
   const saved = await formDialog(channel ? `Edit the channel ${name}` : "New channel", {
     fields: [
       !channel &&
@@ -122,11 +124,17 @@ export async function editChannel(channel, tested) {
     current: channel && current,
     confirm: "Save",
     async submit(_, { name = channel?.name, withRule, withTest, withoutSecret, ...body }) {
-      if (!channel) assertFree(name, (await get("/alerts/channels")).channels);
+      if (name === undefined || name !== ownName) {
+        assertFree(name, (await get("/alerts/channels")).channels);
+      }
       if (withRule) assertFree(name, (await get("/alerts/rules")).rules);
       const { warnings = [] } = await call("PUT", `/alerts/channels/${part(name)}`, {
         body: { type, ...body, ...(withoutSecret && { secret: null }) },
+      }).catch((error) => {
+        if (error.mayBeDone) ownName = name;
+        throw error;
       });
+      ownName = name;
       if (withRule) {
         const rule = { on: USUAL_EVENTS, channels: [name] };
         await call("PUT", `/alerts/rules/${part(name)}`, { body: rule });

@@ -327,11 +327,25 @@ export function formDialog(title, { text, fields, confirm, ...sending }) {
 }
 
 /**
- * For a `submit` that would drop or lock something: asks first, and throws if the user declines, so the form stays.
+ * For `catch`, where an answer has a secret that is shown only once: says what to do if that answer was lost.
+ * @param {string} advice
+ * @returns {(error: ApiError) => never}
+ */
+export function ifSecretLost(advice) {
+  return (error) => {
+    if (error.mayBeDone) error.message += ` ${advice}`;
+    throw error;
+  };
+}
+
+/**
+ * For a dialog's `submit` that would drop or lock something: asks first, and throws if the user declines, so the form
+ * stays. Who has left the form meanwhile has declined.
  * @param {string} title
  * @param {{text: string, confirm: string}} question
  */
 export async function askFirst(title, question) {
-  const agreed = await ask(title, { ...question, kind: "danger" });
+  const isLeft = find("dialog[open]") === null;
+  const agreed = isLeft ? null : await ask(title, { ...question, kind: "danger" });
   if (agreed === null) throw new Error("Nothing was changed.");
 }

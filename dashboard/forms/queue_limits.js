@@ -4,7 +4,7 @@
  */
 import { ApiError, call, get, part } from "../api.js";
 import { forPage } from "../parts/advice.js";
-import { ask } from "../parts/dialogs.js";
+import { ask, forDialog } from "../parts/dialogs.js";
 import { act, el, table, toast } from "../parts/dom.js";
 import { checkField, durationText, fieldRow, numberField, textField } from "./fields.js";
 import { formDialog } from "./form.js";
@@ -104,7 +104,7 @@ export function canBeReset({ limitsFrom, concurrency, rate, weight, perKey, keys
 export async function resetLimits({ name, limitsFrom }, load) {
   const reset = (/** @type {boolean} */ dryRun) =>
     call("POST", `/queue/${part(name)}/reset`, { body: { dryRun } });
-  const preview = await reset(true).catch((error) => void toast(error.message, "bad"));
+  const preview = await forDialog(reset(true));
   if (preview === undefined) return;
   const rows = (preview.changes ?? []).map(({ setting, from, to }) => ({
     cells: [setting, from, to],

@@ -4,7 +4,7 @@
  */
 import { part, post } from "../api.js";
 import { resumeChoice } from "../parts/action_dialog.js";
-import { ask } from "../parts/dialogs.js";
+import { ask, forDialog } from "../parts/dialogs.js";
 import { act, el, toast } from "../parts/dom.js";
 import { count } from "../parts/format.js";
 
@@ -87,8 +87,7 @@ export async function rerunFrom(id, { kind, name, turn, onlyFailed }, load) {
 
 /** @param {api.JobRetryAction} request */
 function dryRun(request) {
-  return post("/jobs/retry", { ...request, dryRun: true })
-    .catch((error) => toast(error.message, "bad"));
+  return forDialog(post("/jobs/retry", { ...request, dryRun: true }));
 }
 
 /** What the dry run says, with the options that are ticked. */

@@ -3,6 +3,7 @@
  * @module
  */
 import { post } from "../api.js";
+import { forDialog } from "../parts/dialogs.js";
 import { actOn } from "../parts/job_actions.js";
 import { checkField, fieldRow, momentField, textField } from "./fields.js";
 import { formDialog } from "./form.js";
@@ -21,7 +22,7 @@ let last = {};
  * @returns {Promise<boolean>} whether anything was tried
  */
 export async function rerunMany(jobs) {
-  const rerun = await formDialog("Rerun jobs from a step", {
+  const asked = formDialog("Rerun jobs from a step", {
     text: `${jobs.which} Only jobs that ran the step while it was wrong are rerun.`,
     fields: [
       textField("Step", "fromStep", {
@@ -44,7 +45,8 @@ export async function rerunMany(jobs) {
       return last = terms;
     },
   });
-  return rerun !== null && await actOn("retry", { ...jobs, rerun });
+  const rerun = await forDialog(asked);
+  return rerun ? await actOn("retry", { ...jobs, rerun }) : false;
 }
 
 /** @param {keyof typeof RERUN_CHOICES} option */

@@ -5,6 +5,7 @@
 import { get, part, post } from "../api.js";
 import { RESUME_HINT } from "../parts/action_dialog.js";
 import { firstChars } from "../parts/cut.js";
+import { forDialog } from "../parts/dialogs.js";
 import { el, toast } from "../parts/dom.js";
 import { checkField, jsonField } from "./fields.js";
 import { formDialog } from "./form.js";
@@ -19,20 +20,22 @@ import { payloadField } from "./payload_field.js";
  */
 export async function editAndRunAgain(id) {
   const path = /** @type {const} */ (`/job/${part(id)}`);
-  const job = await get(path).catch((error) => toast(error.message, "bad"));
+  const job = await forDialog(get(path));
   if (job === undefined) return false;
   const completed = job.state === "completed";
   const error = completed ? null : job.error;
+  const advice = 'Select "From the start" to run them again.';
+  const field = completed
+    ? jsonField("Payload", "payload", { rows: 8 })
+    : await forDialog(payloadField(job, { rows: 8, advice }));
+  if (field === undefined) return false;
   const answer = await formDialog(`Run ${job.name} again`, {
     text: completed
       ? `${id} has completed. It runs again from the start, with new idempotency keys, and its result is replaced.`
       : `${id} keeps its id, its log and its attempts.`,
     fields: [
       error && el("p", { class: "note bad" }, firstChars(`${error.name}: ${error.message}`, 500)),
-      completed ? jsonField("Payload", "payload", { rows: 8 }) : await payloadField(job, {
-        rows: 8,
-        advice: 'Select "From the start" to run them again.',
-      }),
+      field,
       !completed &&
       checkField("From the start:", "fromStart", {
         hint:

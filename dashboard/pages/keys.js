@@ -8,8 +8,8 @@ import { call, get, part, post, signIn } from "../api.js";
 import { clockOffsetMs } from "../clock_offset.js";
 import { stillThere } from "../forms/edits.js";
 import { listField, textField } from "../forms/fields.js";
-import { askFirst, bind, formDialog } from "../forms/form.js";
-import { ask } from "../parts/dialogs.js";
+import { askFirst, bind, formDialog, ifSecretLost } from "../forms/form.js";
+import { ask, forDialog } from "../parts/dialogs.js";
 import {
   act,
   badge,
@@ -45,8 +45,8 @@ const SCOPES = [
   ["alerts", "only alerts"],
   ["work", "run jobs as a worker"],
 ];
-const SECRET_LOST = " If the key exists then, revoke it: its secret can't be shown again.";
-const FIRST_SECRET_LOST = " If the node then asks for a key, stop it, and add one with " +
+const SECRET_LOST = "If the key exists, revoke it: its secret can't be shown again.";
+const FIRST_SECRET_LOST = "If the node then asks for a key, stop it, and add one with " +
   "orrery prepare-store --add-key NAME.";
 const FULL_SCOPES = SCOPES.map(([name]) => name).filter((name) => name !== "observe");
 const COLUMNS = [
@@ -255,10 +255,9 @@ async function create(load) {
           confirm: "Create it anyway",
         });
       }
-      return await post("/key", body).catch((error) => {
-        if (error.status === 0) error.message += isFirst ? FIRST_SECRET_LOST : SECRET_LOST;
-        throw error;
-      });
+      return await post("/key", body).catch(
+        ifSecretLost(isFirst ? FIRST_SECRET_LOST : SECRET_LOST),
+      );
     },
   });
   if (made === null) return;
@@ -309,7 +308,7 @@ async function change(key, load) {
  * @param {() => unknown} load
  */
 async function revoke({ name }, load) {
-  const foreseen = await foresee(name, null).catch((error) => toast(error.message, "bad"));
+  const foreseen = await forDialog(foresee(name, null));
   if (foreseen === undefined) return;
   const warnings = [
     "Within a second every node rejects the key and closes its streams. This can't be undone.",

@@ -13,7 +13,7 @@ import {
   numberField,
   textField,
 } from "../forms/fields.js";
-import { askFirst, formDialog } from "../forms/form.js";
+import { askFirst, formDialog, ifSecretLost } from "../forms/form.js";
 import { ask } from "../parts/dialogs.js";
 import {
   act,
@@ -39,6 +39,9 @@ const EVERY_MS = 3_000;
 const STATES = ["completed", "failed", "cancelled", "retrying", "running", "pending", "scheduled"];
 /** @type {(keyof api.Webhook & keyof api.WebhookSettings)[]} */
 const SETTINGS = ["url", "description", "states", "queues", "names", "tags", "progress", "batch"];
+const SECRET_LOST =
+  "If the webhook exists, its generated secret can't be shown again: set one of " +
+  "your own under Edit…, or delete it and create it again.";
 
 /** @param {import("../app.js").Page} page */
 export function webhooksPage(page) {
@@ -223,7 +226,10 @@ async function create() {
     ],
     value: { states: ["completed", "failed"] },
     confirm: "Create the webhook",
-    submit: (body) => post("/webhook", body),
+    submit: (body) =>
+      body.secret
+        ? post("/webhook", body)
+        : post("/webhook", body).catch(ifSecretLost(SECRET_LOST)),
   });
   for (const warning of made?.warnings ?? []) toast(warning, "bad");
   if (!made?.signingSecret) return;

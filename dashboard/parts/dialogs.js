@@ -2,9 +2,21 @@
  * Dialogs: modal windows, and questions with a form.
  * @module
  */
-import { button, el, field } from "./dom.js";
+import { button, el, field, find, toast } from "./dom.js";
 
 /** @import { Attributes, Child } from "./dom.js" */
+
+/**
+ * Waits for what a dialog needs. Resolves with undefined if the dialog is not to open: `reading` has failed, which is
+ * told, or meanwhile the user has left the page or opened a dialog.
+ * @template Read
+ * @param {Promise<Read>} reading
+ */
+export async function forDialog(reading) {
+  const { hash } = location;
+  const read = await reading.catch((error) => void toast(error.message, "bad"));
+  return hash === location.hash && find("dialog[open]") === null ? read : undefined;
+}
 
 /**
  * Opens a dialog, which is removed when it is closed.

@@ -11,7 +11,7 @@ import { editAndRunAgain } from "../forms/run_again.js";
 import { payloadField } from "../forms/payload_field.js";
 import { descendantsChoice } from "./action_dialog.js";
 import { ActionReport } from "./action_report.js";
-import { ask } from "./dialogs.js";
+import { ask, forDialog } from "./dialogs.js";
 import { act, button, editorLink, el, toast } from "./dom.js";
 import { many } from "./format.js";
 import { actOn, COMMANDS, heldTakes } from "./job_actions.js";
@@ -151,10 +151,13 @@ async function cancel({ id, name, state, upfront, collected }, load) {
     return void await load();
   }
   const report = new ActionReport();
-  const consequences = await post("/jobs/cancel", { ids: [id], dryRun: true }).then((answer) => {
-    report.add(answer);
-    return report.consequences();
-  }, () => el("p", {}, "Its children are cancelled too, and its steps' undos run."));
+  const consequences = await forDialog(
+    post("/jobs/cancel", { ids: [id], dryRun: true }).then((answer) => {
+      report.add(answer);
+      return report.consequences();
+    }, () => el("p", {}, "Its children are cancelled too, and its steps' undos run.")),
+  );
+  if (consequences === undefined) return;
   const items = collected &&
     el("p", {}, `Its list of ${many(collected.count, "item")} doesn't move to another job.`);
   const agreed = await ask("Cancel this job?", {
@@ -178,14 +181,17 @@ async function change(job, load) {
   const names = /** @type {(keyof typeof EMPTY)[]} */ (Object.keys(EMPTY));
   /** @param {api.Job} job */
   const settingsOf = (job) => Object.fromEntries(names.map((name) => [name, job[name]]));
+  const advice =
+    "To run them again, cancel the job and retry it from the start, which gives all its work new idempotency keys.";
+  const payload = job.collected?.open
+    ? el("p", { class: "note" }, OPEN_LIST)
+    : await forDialog(payloadField(job, { advice }));
+  if (payload === undefined) return;
   const changed = await formDialog("Change this job", {
     text: "The change applies only if the job has not started yet.",
     fields: [
       fieldRow(momentField("Due", "runAt", { required: true }), queueField(loadNames())),
-      job.collected?.open ? el("p", { class: "note" }, OPEN_LIST) : await payloadField(job, {
-        advice:
-          "To run them again, cancel the job and retry it from the start, which gives all its work new idempotency keys.",
-      }),
+      payload,
       optionFields(),
     ],
     value: settingsOf(job),

@@ -42,8 +42,11 @@ const COLUMNS = [
 export class Tenants {
   /** @type {{queue: string, concurrencyKey: string, state: typeof STATES[number], jobs: number}[]} a tenant may be there several times */
   #counted = [];
-  /** `cut`: more jobs exist. `all`: they were all counted on request, which is too dear to repeat. */
-  #extent = "whole";
+  /**
+   * `none`: not counted yet. `cut`: more jobs exist. `all`: they were all counted on request, which is too dear to repeat.
+   * @type {"none" | "whole" | "cut" | "all"}
+   */
+  #extent = "none";
   /** @type {string[]} the states that have more jobs than were counted */
   #cut = [];
   #signal;
@@ -137,7 +140,8 @@ export class Tenants {
     const all = queues.flatMap((queue) => this.#of(queue))
       .sort((one, other) => other.total - one.total || one.key.localeCompare(other.key));
     const shown = all.filter(({ own }, at) => at < SHOWN_MAX || own !== undefined);
-    if (shown.length === 0 && this.#extent === "whole") return false;
+    const isCounted = this.#extent !== "none";
+    if (shown.length === 0 && (!isCounted || this.#extent === "whole")) return false;
     const countAll = () => act(() => this.#count(true), "All jobs are counted", this.#reload);
     const notes = [
       shown.length < all.length &&
@@ -153,7 +157,7 @@ export class Tenants {
         table(
           "Tenants",
           COLUMNS,
-          shown.map((one) => row(one, { pauses, cut: this.#cut, reload: this.#reload })),
+          shown.map((one) => row(one, { pauses, isCounted, cut: this.#cut, reload: this.#reload })),
         ),
     );
   }
@@ -161,9 +165,9 @@ export class Tenants {
 
 /**
  * @param {Tenant} tenant
- * @param {{pauses: readonly api.Pause[], cut: string[], reload: () => unknown}} options
+ * @param {{pauses: readonly api.Pause[], isCounted: boolean, cut: string[], reload: () => unknown}} options
  */
-function row({ queue, key, own, ...counts }, { pauses, cut, reload }) {
+function row({ queue, key, own, ...counts }, { pauses, isCounted, cut, reload }) {
   const pause = pauses.find(({ kind, name, namespace }) =>
     kind === "tenant" && name === key &&
     (namespace === null || `${queue.name}.`.startsWith(`${namespace}.`))
@@ -173,7 +177,7 @@ function row({ queue, key, own, ...counts }, { pauses, cut, reload }) {
   const at = (state) =>
     link(
       `${jobs}&${new URLSearchParams(filterOfState(state))}`,
-      count(counts[state]) + (cut.includes(state) ? "+" : ""),
+      isCounted ? count(counts[state]) + (cut.includes(state) ? "+" : "") : "…",
     );
   /**
    * @template Limit
