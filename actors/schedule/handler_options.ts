@@ -1,5 +1,5 @@
 /**
- * HandlerOptions: the jobs of a schedule from the API get the options that their handler declares at each fire.
+ * HandlerOptions: the jobs of a schedule get their handler's options and the node's defaults as they are at each fire.
  *
  * The stored spec keeps those of the time when it was saved, which a node of the previous release uses.
  * @module

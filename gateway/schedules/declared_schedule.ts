@@ -15,10 +15,11 @@ import { scanJson } from "../../runtime/json/scan.ts";
 import { RETENTION_DEFAULT } from "../../actors/job/spec.ts";
 import type { DeclaredSchedule } from "../../services/declarations/declaration_writer.ts";
 import { NO_CANCEL_AFTER_RULE, scheduledCollectOption } from "../jobs/collect_request.ts";
-import { declaredOptionsShape, defaultOptionsSchema } from "../jobs/job_options.ts";
+import { declaredOptionsShape, defaultOptionsSchema, withDefaults } from "../jobs/job_options.ts";
 import { type JobDefaults, jobShape } from "../jobs/job_request.ts";
 import { JSON_DEPTH_MAX } from "../limits.ts";
 import { check, type Checked, type FieldError, refused } from "../schemas/validate.ts";
+import { withOwnOptions } from "./own_options.ts";
 import { scheduleId, scheduleSpec } from "./schedule_request.ts";
 import { checkTiming, timingShape } from "./schedule_timing.ts";
 
@@ -91,7 +92,11 @@ function readOne(
     if (!(error instanceof InvalidRuleError)) throw error;
     return refused(`schedule.${error.field}`, error.message);
   }
-  return { ok: true, value: { id, spec: made.spec, paused } };
+  // The handler's options change with the declaration, so only the node's defaults are left to follow.
+  const named = withDefaults({ ...fields, name, retry: undefined }, handler.options);
+  if (!named.ok) return named;
+  const job = withOwnOptions(made.spec.job, named.value, { defaults });
+  return { ok: true, value: { id, spec: { ...made.spec, job }, paused } };
 }
 
 /** What is wrong with a handler's schedule, if it has one. */

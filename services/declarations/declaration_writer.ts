@@ -201,19 +201,21 @@ export class DeclarationWriter {
     }
     const there = decodeSchedule(snapshot);
     if (!covers(live.namespaces, there.spec.job.queue)) return "taken";
+    let next = spec;
     if (there.state !== "deleted") { // (declaration.W1)
       const owner = ownerOfSchedule(there.spec);
       if (owner === undefined) return "taken";
       if (ownerKey(owner) === ownerKey(live)) {
         const stored = revisionOf(there) ?? 0;
-        // A node before 0.10.0 may have stored the schedule without its handler's `sla.cancelAfter`.
-        const isWhole = there.spec.job.sla.cancelAfterMs === spec.job.sla.cancelAfterMs;
+        // 0.10.0 and earlier stored the job without `ownOptions`.
+        const isWhole = there.spec.job.ownOptions !== undefined || there.state === "ended";
         if (stored > revision || stored === revision && isWhole) return "done";
+        if (stored === revision) next = withJobOf(spec, there);
       } else if (declarations.isDeclared(id, there.spec)) return "taken";
       // Its handler was renamed, or has got another key.
       else if (!this.#hasBeenGone(`${id}@schedule`, live)) return "waiting";
     }
-    const command = { kind: "replace", spec, ifRevision: revisionOf(there) } as const;
+    const command = { kind: "replace", spec: next, ifRevision: revisionOf(there) } as const;
     const outcome = await askSchedule(system, id, command);
     return outcome.kind === "replied" && outcome.reply.kind === "done" ? "done" : "retry";
   }
@@ -258,4 +260,10 @@ export class DeclarationWriter {
 
 function revisionOf({ state, spec }: ScheduleState): number | null {
   return state === "deleted" ? null : spec.declared?.revision ?? null;
+}
+
+/** The stored spec with the job of the same declaration. A schedule that a user has resumed isn't paused again. */
+function withJobOf({ job }: ScheduleSpec, { state, spec }: ScheduleState): ScheduleSpec {
+  const { paused: _, ...unpaused } = spec.declared!;
+  return { ...spec, job, ...(state === "active" && { declared: unpaused }) };
 }
