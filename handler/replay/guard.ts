@@ -95,6 +95,11 @@ export class ReplayGuard {
     return last !== undefined && this.#parts.deliveries.isBefore(last.position);
   }
 
+  /** Tells whether the job's history shows that a handler which wasn't strict may have begun it. */
+  get #isLoose(): boolean {
+    return this.#parts.waits?.isLoose ?? this.#parts.tries.some(({ turn }) => turn > 1);
+  }
+
   /** The handler gets the result at this position. */
   onGiven(position: number): void {
     this.#acceptance?.onGiven(position);
@@ -121,8 +126,8 @@ export class ReplayGuard {
     if (keyOf(use.name) === undefined) {
       if (this.needsKeys && !isInStep) return keyAfterCheckpoint(use);
       if (use.kind !== "step" || use.turn === 1) return undefined;
-      const mismatch = repeatedName(use);
-      return this.accepts(mismatch) ? undefined : mismatch;
+      if (this.#parts.waits?.accepted?.includes(`repeated:${use.name}`)) return undefined;
+      return repeatedName(use, this.#isLoose);
     }
     this.#keyed.add(changeOf(use));
     // A loop that followed an error may begin with another item now.

@@ -90,12 +90,15 @@ export function repeatedKey(use: Use): ReplayMismatchError {
   );
 }
 
-/** Its change is not the step's own, whose acceptance would let a replay pass over the stored uses. */
-export function repeatedName(use: Use): ReplayMismatchError {
+/**
+ * Only for a job that `isLoose` can it be accepted. Its change is not the step's own, whose acceptance would let a
+ * replay pass over the stored uses.
+ */
+export function repeatedName(use: Use, isLoose: boolean): ReplayMismatchError {
+  const message = `${titleOf(use)} is used a second time: ${USE_KEY}`;
+  if (!isLoose) return new ReplayMismatchError(message);
   return new ReplayMismatchError(
-    `${
-      titleOf(use)
-    } is used a second time: ${USE_KEY}. To finish a job that has stored it without ` +
+    `${message}. To finish a job that has stored it without ` +
       "a key, keep that job's code, and accept the change. Each use then gets the stored result " +
       `with its number, which is right only if the order is the same. See ${PAGE}`,
     `repeated:${use.name}`,

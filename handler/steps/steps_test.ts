@@ -107,7 +107,9 @@ Deno.test("ctx.step() gives a stored result to the first use of its name, and ho
   const { step, held } = attempt([["send", '{"id":7}']]);
   assert.deepEqual(await step("send", () => assert.fail("ran")), { id: 7 });
   void step("send", () => assert.fail("ran"));
-  assert.deepEqual((await held)?.details, { change: "repeated:send" });
+  const error = await held;
+  assert.match(error!.message, /"send" is used a second time/);
+  assert.equal(error!.details, undefined);
 });
 
 Deno.test("ctx.step() numbers the uses of a name whose repetition was accepted", async () => {

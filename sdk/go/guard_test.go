@@ -151,7 +151,7 @@ func TestBrokenRuleHoldsTheJobBeforeItsEffect(t *testing.T) {
 	submit := func(ctx context.Context) { _, _ = testJob.SubmitOnCompletion(ctx, nil, nil) }
 	checkReplays(t, map[string]replayCase{
 		"key twice":                     {run: steps("pay/a pay/a mail"), want: "pay [key a], held by a rule"},
-		"name twice":                    {run: steps("pay pay"), want: "pay, held repeated:pay"},
+		"name twice":                    {run: steps("pay pay"), want: "pay, held by a rule"},
 		"inside a key":                  {run: inStep(1, steps("pay mail/a")), want: "held by a rule"},
 		"step after a checkpoint":       {run: resuming(steps("pay/a mail")), want: "pay [key a], held by a rule"},
 		"inner step after a checkpoint": {run: inStep(nil, resuming(steps("pay"))), want: "held by a rule"},

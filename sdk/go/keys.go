@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"reflect"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -144,8 +145,15 @@ func (a *attempt) checkRepetition(u use) error {
 			"Rerun the job from the step around it, or finish it on a worker of 0.10.0. See %s", u, storedWorkflowsPage)
 	case u.turn == 1 || a.accepts(change):
 		return nil
+	case !a.isLoose():
+		return brokenRule("%v is used twice without a key. %s, or another name", u, giveKey)
 	}
 	return &mismatch{change: change, message: fmt.Sprintf("%v is used twice without a key. %s, or another name. "+
 		"To finish a job that has stored it without a key, keep that job's code, and accept the change. Each use then gets the "+
 		"stored result with its number, which is right only if the order is the same. See %s", u, giveKey, storedWorkflowsPage)}
+}
+
+// isLoose tells whether the job's history shows that a handler which wasn't strict may have begun it.
+func (a *attempt) isLoose() bool {
+	return a.Waits != nil && a.Waits.IsLoose || slices.ContainsFunc(a.Steps, func(step storedStep) bool { return step.Turn > 1 })
 }

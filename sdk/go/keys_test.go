@@ -22,6 +22,8 @@ func TestRepeatedNameIsHeldUntilItIsAccepted(t *testing.T) {
 	accepted := &storedWaits{Accepted: []string{"repeated:send"}}
 	checkReplays(t, map[string]replayCase{
 		"held":                   {steps: sent, run: steps("send send send"), want: "held repeated:send"},
+		"begun under the rules":  {steps: sent[:1], run: steps("send send"), want: "held by a rule"},
+		"begun by an old worker": {steps: sent[:1], waits: &storedWaits{IsLoose: true}, run: steps("send send"), want: "held repeated:send"},
 		"accepted":               {steps: sent, waits: accepted, run: steps("send send send"), want: "send, completed"},
 		"accepted, but left out": {steps: sent, waits: accepted, run: steps("send mail"), want: "held step:send"},
 		"other name":             {steps: sent, waits: accepted, run: steps("send send mail mail"), want: "mail, held repeated:mail"},
@@ -50,7 +52,7 @@ func TestHoldOfAStoredWorkflowSaysHowToFinishIt(t *testing.T) {
 	} {
 		t.Run(want, func(t *testing.T) {
 			node := newFakeNode(t)
-			node.run(assignment{Steps: history("send"), Checkpoint: "1"}, func(ctx context.Context) (any, error) { run(ctx); return nil, nil })
+			node.run(assignment{Steps: history("send"), Waits: &storedWaits{IsLoose: true}, Checkpoint: "1"}, func(ctx context.Context) (any, error) { run(ctx); return nil, nil })
 			message := node.expectAfterOthers("failed").Error.Message
 			contains(t, message, want)
 			contains(t, message, "docs/upgrades.md#workflows-that-were-not-strict")

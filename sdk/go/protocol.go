@@ -143,6 +143,7 @@ type storedWaits struct {
 	Signals    int            `json:"signals"`
 	Cursors    []storedCursor `json:"cursors"`
 	Accepted   []string       `json:"accepted"`
+	IsLoose    bool           `json:"isLoose"` // a handler that wasn't strict may have begun the job
 }
 
 type storedCursor struct {

@@ -457,3 +457,55 @@ Deno.test("a signal that was passed on from the loser of a race holds its job, a
   await completed();
   assert.equal((await job.get()).result, "vote");
 });
+
+Deno.test("a loop that waits after its first round may also repeat its step's name", async () => {
+  const { job, held, accept, completed } = await upgraded(
+    [[step("send", 1, "a"), GO], "go"],
+    async (ctx) => {
+      const first = await ctx.step("send", () => "again");
+      await ctx.waitFor("go");
+      return [first, await ctx.step("send", () => "b")];
+    },
+  );
+  await held(/is used a second time/, "repeated:send");
+  await accept();
+  await completed();
+  assert.deepEqual((await job.get()).result, ["a", "b"]);
+});
+
+Deno.test("nobody can accept a repeated name for a job that was begun under the rules", async () => {
+  for (const waits of [false, true]) {
+    const [users, paid] = [["b", "a"], [] as string[]];
+    const { after, accept } = await upgraded([], async (ctx) => {
+      if (waits) await ctx.sleep("1ms");
+      for (const user of users) await ctx.step("pay", () => paid.push(user));
+    });
+    const { error } = await after("1s");
+    assert.match(error!.message, /"pay" is used a second time: give it the option `key`[^.]*$/);
+    users.reverse();
+    await assert.rejects(accept(), { status: 409 });
+    await after("1h");
+    assert.deepEqual(paid, ["b"]);
+  }
+});
+
+Deno.test("each repeated name needs an acceptance, and nested steps then keep their turns", async () => {
+  const first = [
+    step("inner", 1, "a", { nested: true }),
+    step("outer", 1, "a", { inner: [["inner", 1]] }),
+  ];
+  const { job, held, accept, completed } = await upgraded(
+    [[...first, step("inner", 2, "b"), POSTPONED]],
+    async (ctx) => [
+      await ctx.step("outer", () => ctx.step("inner", () => "again")),
+      await ctx.step("inner", () => "again"),
+      await ctx.step("outer", () => ctx.step("inner", () => "c")),
+    ],
+  );
+  for (const name of ["inner", "outer"]) {
+    await held(/is used a second time/, `repeated:${name}`);
+    await accept();
+  }
+  await completed();
+  assert.deepEqual((await job.get()).result, ["a", "b", "c"]);
+});

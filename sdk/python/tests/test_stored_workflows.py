@@ -130,7 +130,11 @@ def test_a_gap_in_the_turns_of_a_name_is_not_acceptable(
 
 def test_an_accepted_name_allows_no_other_name_twice(stored: Stored) -> None:
     stored._history.accepted.append("repeated:send")
-    error = stored.run(lambda ctx: [ctx.step(name, list) for name in ("send", "log") * 2])
+    stored.step("send", 1)
+    stored.step("send", 2)
+    error = stored.run(
+        lambda ctx: [ctx.step(name, list) for name in ("send", "send", "log", "log")]
+    )
     assert error is not None
     assert error["details"] == {"change": "repeated:log"}
 

@@ -195,16 +195,17 @@ def test_patched_keeps_its_answers_over_waits(rig: Rig, effects: Effects) -> Non
 
 @pytest.mark.test_node(runs=False)
 @pytest.mark.parametrize("processes", [None, 1])
-def test_a_repeated_name_is_held_until_it_is_accepted(processes: int | None) -> None:
+def test_a_repeated_name_is_held_and_not_acceptable(processes: int | None) -> None:
     @orrery.handler(f"twice-{processes}")
     def twice(ctx: orrery.Context, _: None) -> list[str]:
         return [ctx.step("send", str, x) for x in "ab"]
 
     with orrery.Worker([twice], processes=processes), orrery.Client() as client:
         change, message = mismatch_of(job := client.submit(twice, None), cancels=False)
-        assert (change, "a second time without a key" in message) == ("repeated:send", True)
-        job.retry(accept_change=True)
-        assert result_of(job) == ["a", "b"]
+        assert (change, "a second time without a key" in message) == (None, True)
+        with pytest.raises(orrery.RefusedError, match="no change that can be accepted"):
+            job.retry(accept_change=True)
+        job.cancel()
 
 
 @pytest.mark.test_node(runs=False)

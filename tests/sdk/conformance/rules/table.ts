@@ -11,7 +11,6 @@ import {
   cursor,
   FAIL,
   FAIL_FIRST,
-  say,
   step,
   value,
   work,
@@ -515,35 +514,11 @@ const CHANGES: Rules = {
     ran: "pay ask cancel",
   },
   "so does another way of an item": { ...afterError("7"), ran: "pay7 ask7 cancel7" },
-  "a repeated name needs one, and each use then gets its own result": {
-    code: [[...["a", "b"].map((to) => step("send", say(to), value(to))), WAIT, work("send")]],
-    holds: ["repeated:send"],
-    ran: "a b send",
-    result: [["a"], ["b"], "slept", ["send"]],
-  },
-  "so does each name, and nested steps then keep their turns": {
-    code: [[
-      step("outer", step("inner", say("a"), value("a"))),
-      step("inner", say("b"), value("b")),
-      step("outer", step("inner", say("c"), value("c")), say("d"), FAIL_FIRST),
-    ]],
-    holds: ["repeated:inner", "repeated:outer"],
-    attempts: 2,
-    ran: "a b c d d",
-    result: [[["a"]], ["b"], [["c"]]],
-  },
-  "a step that the handler has retried itself then isn't run again": {
-    code: [[caught(broken("pay")), WAIT, work("pay"), FAIL_FIRST]],
-    holds: ["repeated:pay"],
-    attempts: 2,
-    ran: "pay pay",
-    result: ["caught", "slept", ["pay"]],
-  },
-  "a replay must still reach each use of a repeated name": {
-    code: [[work("send"), work("send"), FAIL], [work("send"), work("next")]],
-    holds: ["repeated:send", "step:send"],
+  "a repeated name is none that can be accepted": {
+    code: [[work("send"), WAIT, work("send")]],
+    holds: ["a broken rule"],
     ends: "held",
-    ran: "send send",
+    ran: "send",
   },
   "a renamed step needs one, whatever follows it": {
     code: [

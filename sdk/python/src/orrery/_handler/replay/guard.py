@@ -85,6 +85,12 @@ class ReplayGuard:
         """That may have ended its loop, before items that came earlier in another attempt."""
 
     @property
+    def is_loose(self) -> bool:
+        """The job's history shows that a handler which wasn't strict may have begun it."""
+        waits = self._attempt.data.get("waits", {})
+        return "isLoose" in waits or any(one["turn"] > 1 for one in self._tries)
+
+    @property
     def has_unreached(self) -> bool:
         return bool(self._unreached)
 

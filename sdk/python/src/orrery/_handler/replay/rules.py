@@ -59,8 +59,10 @@ def broken_by_use(
             f" worker of 0.10.0. See {HELD_WORKFLOWS_PAGE}"
         )
     if kind == "step" and turn > 1 and not guard.is_accepted(change := f"repeated:{name}"):
-        message = f"{title} is used a second time without a key. {remedy}. {_WITH_THE_SAME_NAME}"
-        return BrokenRule(message, change)
+        message = f"{title} is used a second time without a key. {remedy}"
+        if not guard.is_loose:
+            return BrokenRule(message)
+        return BrokenRule(f"{message}. {_WITH_THE_SAME_NAME}", change)
     return None
 
 
