@@ -191,6 +191,7 @@ export interface JobChanges {
   readonly concurrencyKey?: string | null;
   readonly tags?: readonly string[];
   readonly timeoutMs?: number | null;
+  readonly idleTimeoutMs?: number | null;
   /** Absent fields stay. */
   readonly retry?: Partial<RetryPolicy>;
   readonly exhausted?: Exhausted;
@@ -275,6 +276,6 @@ export type JobTemplate =
     | "failedHandlers"
   >
   & {
-    /** For a schedule from the API: the options that its request has named. The others follow its handler. */
+    /** For a schedule: the options that its request or declaration has named. The others follow its handler and the node. */
     readonly ownOptions?: DefaultOptions;
   };

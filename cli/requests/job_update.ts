@@ -35,12 +35,13 @@ export const UPDATE_COMMAND: RequestCommand = {
   summary: "update a waiting job; options that you omit stay unchanged",
   options: [
     ...["run-at", "delay", "payload", "queue", "priority", "attempts", "timeout"] as const,
-    ...["expires", "tag", "concurrency-key", "backoff"] as const,
+    ...["idle-timeout", "expires", "tag", "concurrency-key", "backoff"] as const,
     ...JOB_OPTIONS.filter((option) => option.startsWith("retry-")),
   ],
   meanings: {
     delay: "start after this delay from now",
     timeout: "timeout per attempt; none removes the job's own timeout",
+    "idle-timeout": "end an attempt without progress for this long; none removes the job's own",
     expires: "cancel the job if it has not started by then; none removes the expiry",
     tag: "replace the job's tags; may be repeated",
   },
@@ -57,6 +58,7 @@ export const UPDATE_COMMAND: RequestCommand = {
       ...jsonBody({
         ...fieldsOf(values),
         timeout: orNull(timeout),
+        idleTimeout: orNull(values["idle-timeout"]),
         expires: orNull(expires),
         payload: payload === undefined ? undefined : readJson("--payload", payload, readText),
       }),

@@ -10,7 +10,7 @@ import { type FieldError, given } from "../schemas/validate.ts";
 import { priority } from "./job_options.ts";
 import { EITHER_TIME_RULE, type JobRequest, jobShape, payloadText } from "./job_request.ts";
 
-const { payload, retry, timeout, tags, concurrencyKey } = jobShape;
+const { payload, retry, timeout, idleTimeout, tags, concurrencyKey } = jobShape;
 const OR_NONE = "Null removes it.";
 
 /** The body of `PATCH /job/{id}`. No field has a default: an omitted field stays as it is. */
@@ -22,6 +22,7 @@ export const jobUpdateSchema = z.strictObject({
   priority,
   retry: retry.meta({ description: "Omitted fields stay unchanged." }),
   timeout: timeout.nullable().meta({ description: OR_NONE }),
+  idleTimeout: idleTimeout.nullable().meta({ description: OR_NONE }),
   expires: expires.nullable().optional().meta({ description: OR_NONE }),
   tags,
   concurrencyKey: concurrencyKey.nullable().meta({ description: OR_NONE }),
@@ -38,7 +39,7 @@ export function jobChangesOf(
   request: z.output<typeof jobUpdateSchema>,
   { nowMs, valueBytesMax }: { readonly nowMs: number; readonly valueBytesMax: number },
 ): JobChanges | { readonly errors: readonly FieldError[] } {
-  const { runAt, delay, payload, retry, timeout, expires, ...same } = request;
+  const { runAt, delay, payload, retry, timeout, idleTimeout, expires, ...same } = request;
   const text = payload === undefined ? undefined : payloadText(payload, valueBytesMax);
   if (text !== undefined && typeof text !== "string") return text;
   const runAtMs = delay === undefined ? runAt : nowMs + delay;
@@ -49,6 +50,7 @@ export function jobChangesOf(
     retry: retry && retryChanges(retry),
     exhausted: retry?.exhausted,
     timeoutMs: timeout,
+    idleTimeoutMs: idleTimeout,
     expiry: expires,
   });
 }

@@ -399,9 +399,13 @@ class Jobs implements JobService {
 
   async update(id: string, changes: JobChanges, asked: RequestedBy = {}): Promise<CommandOutcome> {
     const askedAtMs = this.#deps.clock.wallMs();
-    if (changes.exhausted !== undefined && !this.#deps.versions.allows("exhausted")) {
+    const { versions } = this.#deps;
+    const early = changes.exhausted !== undefined && !versions.allows("exhausted")
+      ? "retry.exhausted"
+      : changes.idleTimeoutMs !== undefined && !versions.allows("idleTimeout") && "idleTimeout";
+    if (early) {
       const state = (await this.get(id))?.job.state;
-      const why = `retry.exhausted ${NEEDS_UPGRADE}`;
+      const why = `${early} ${NEEDS_UPGRADE}`;
       if (state) return { kind: "refused", state, why, isTooEarly: true };
     }
     const refusal = isJobId(id) && await refusalOfMove(this.#deps, id, { changes, ...asked });

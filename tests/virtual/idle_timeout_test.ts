@@ -251,3 +251,22 @@ Deno.test("a node counts a timeout anew from a step's result only for a worker o
     assert.equal(await stops(), 1);
   }
 });
+
+Deno.test("PATCH changes or removes the idleTimeout of a waiting job, and otherwise keeps it", async () => {
+  for (
+    const [changes, wanted] of [
+      [{ idleTimeout: "10m" }, /^completed$/],
+      [{ idleTimeout: null }, /idleTimeout of 120000 ms/],
+      [{ timeout: "1h" }, /idleTimeout of 60000 ms/],
+    ] as const
+  ) {
+    const { ask, pass, job } = await start((_, sleep) => sleep(3 * MINUTE_MS), {
+      handler: { idleTimeout: "2m" },
+      job: { idleTimeout: "1m", delay: "1m" },
+    });
+    await ask("PATCH /job/a", changes);
+    await pass(10 * MINUTE_MS);
+    const { error, state } = await job();
+    assert.match(error?.message ?? state, wanted);
+  }
+});

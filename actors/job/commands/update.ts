@@ -75,8 +75,9 @@ export function update(job: JobState, changes: JobChanges, context: ReducerConte
   return withFormerPayload(step, { job, why: "payload changed", nowMs });
 }
 
-function specWith(job: JobState, { runAtMs, retry, expiry, tags, ...rest }: JobChanges): JobSpec {
-  const { keyOrigin, followsPriority, ...base } = expiry === undefined
+function specWith(job: JobState, changes: JobChanges): JobSpec {
+  const { runAtMs, retry, expiry, tags, idleTimeoutMs = job.spec.idleTimeoutMs, ...rest } = changes;
+  const { keyOrigin, followsPriority, idleTimeoutMs: _, ...base } = expiry === undefined
     ? job.spec
     : withoutExpiry(job.spec);
   const { concurrencyKey = base.concurrencyKey } = rest;
@@ -91,6 +92,7 @@ function specWith(job: JobState, { runAtMs, retry, expiry, tags, ...rest }: JobC
     ...(tags !== undefined && { tags: [...new Set(tags)] }),
     retry: retryWith(job, retry),
     ...(expiry != null && { expiry }),
+    ...(idleTimeoutMs != null && { idleTimeoutMs }),
   };
   return runAtMs === undefined || !isUntouched(job) ? spec : dueAt(spec, runAtMs);
 }

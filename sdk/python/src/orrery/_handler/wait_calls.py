@@ -36,7 +36,6 @@ class ChildOptions(JobSettings, total=False):
     delivery: Literal["at-least-once", "at-most-once"]
     retention: Retention
     max_postponements: int
-    idle_timeout: Duration
     collect: Literal[False]
     """The payload is a whole list, for a handler that collects."""
 

@@ -132,6 +132,7 @@ class JobSettings(TypedDict, total=False):
     delay: Duration
     retry: Retry
     timeout: Duration | None
+    idle_timeout: Duration | None
     expires: Duration | datetime | None
     tags: Sequence[str]
     concurrency_key: str | NoKey | None
@@ -149,7 +150,6 @@ class JobOptions(JobSettings, total=False):
     unique: Unique
     metadata: Metadata
     max_postponements: int
-    idle_timeout: Duration
     collect: Collect | Literal[False]
     """`False`: the payload is a whole list."""
 
