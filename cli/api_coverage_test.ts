@@ -45,7 +45,7 @@ const LEFT_OUT: Readonly<Record<string, readonly string[]>> = {
     "POST /flow/{id}/revoke",
     "POST /job/{id}/deadlock-check",
     ...["POST /jobs/wait", "POST /job metadata", "POST /job traceContext", "POST /job keepPlace"],
-    "POST /job keyInherited",
+    ...["POST /job keyInherited", "POST /job parentKey"],
     ...["ifDelayed", "ifRunning", "ifFailed", "extend"].map((field) => `POST /job unique ${field}`),
     ...[
       "GET /jobs queued",

@@ -193,7 +193,7 @@ function scheduleReader(schedules: ScheduleService, parts: ApiParts): SchedulePa
 }
 
 function defaultsOf(
-  { retention, retryOf, declaredRetry, queueOf, optionsOf, allows, settings }: ApiParts,
+  { retention, retryOf, declaredRetry, queueOf, optionsOf, allows, keyRules, settings }: ApiParts,
 ): JobDefaults {
   return {
     retention,
@@ -203,5 +203,6 @@ function defaultsOf(
     queueOf,
     optionsOf,
     allows,
+    keyRules,
   };
 }

@@ -8,6 +8,7 @@ import type { CalendarService } from "../actors/calendar/service.ts";
 import type { FeatureServices } from "../actors/features.ts";
 import type { JobTrace } from "../actors/job/job_trace.ts";
 import type { JobSpec, RetryPolicy } from "../actors/job/spec.ts";
+import type { KeyRules } from "../actors/job/submitting/inherited_keys.ts";
 import type { ReplayWarnings } from "../services/jobs/replay_warnings.ts";
 import type { Clock } from "../runtime/clock.ts";
 import { MemoryBudget } from "../runtime/memory/budget.ts";
@@ -56,6 +57,7 @@ export interface GatewayOptions {
   /** The other options that it declares for its jobs. */
   readonly optionsOf: OptionsOf;
   readonly allows: Allows;
+  readonly keyRules: KeyRules;
   readonly settings: NodeSettings;
   /** The settings that a queue has without stored ones. */
   readonly configuredQueue: (name: string) => QueueState;

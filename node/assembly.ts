@@ -209,6 +209,7 @@ export function assemble(options: AssemblyOptions): Assembly {
     isForWorkers,
     queueOf,
     optionsOf,
+    keyRules: queues,
     events,
     log: host.log,
   });
@@ -251,6 +252,7 @@ export function gatewayOptionsOf(
     optionsOf,
     declaredRetry,
     allows: (feature) => versions.allows(feature),
+    keyRules: queues,
     settings: config,
     configuredQueue: (name) => queues.configured(name),
   };

@@ -39,6 +39,7 @@ const REQUEST_FIELDS = {
   debounce: "left out",
   throttle: "left out",
   keyInherited: "left out",
+  parentKey: "left out",
   traceContext: "left out",
 };
 const COPIED = new Set(

@@ -38,6 +38,7 @@ const NO_COLUMNS: readonly string[] = [
   "collect",
   "keepPlace",
   "keyInherited",
+  "parentKey",
 ];
 /** A table gives it within `retry`, and the command line has a flag for it. */
 const INHERIT = "retry.inherit";

@@ -18,7 +18,7 @@ import {
   wholeText,
 } from "../schemas/fields.ts";
 import { cursor } from "../jobs/job_filter.ts";
-import { EITHER_TIME_RULE, jobShape } from "../jobs/job_request.ts";
+import { EITHER_TIME_RULE, jobShape, parentKey } from "../jobs/job_request.ts";
 
 const ID_RULE =
   `must be 1 to ${FLOW_ID_CHARS_MAX} characters from A-Z a-z 0-9 . _ : ~ + = - and not "." ` +
@@ -35,6 +35,7 @@ const notInFlows = z.never(NOT_IN_FLOWS_RULE).optional().meta({ description: NOT
 /** A job of a flow; `delay` counts from when it is made. */
 const flowJobSchema = z.strictObject({
   ...jobShape,
+  parentKey,
   runAt: instant.optional(),
   delay: duration().optional(),
   id: notInFlows,

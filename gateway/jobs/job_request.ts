@@ -21,6 +21,7 @@ import {
   jobPolicy,
   type JobRules,
 } from "../../actors/job/retry_policy.ts";
+import { type KeyRules, withParentKey } from "../../actors/job/submitting/inherited_keys.ts";
 import type { DedupRule } from "../../actors/unique/spec.ts";
 import { z } from "../../deps.ts";
 import { withShortestNumbers } from "../../runtime/json/numbers.ts";
@@ -57,6 +58,12 @@ export const jobShape = {
     description: "Tracing headers for the job's worker, such as `traceparent` and `baggage`.",
   }),
 };
+
+/** For the jobs that a client submits, alone or in a flow. */
+export const parentKey = jobShape.concurrencyKey.meta({
+  description: "For libraries: the `concurrencyKey` of the job whose handler sends this request. " +
+    "The new job inherits it, unless it has a key, or its queue has `perKey.inherit: false`.",
+});
 
 /** What is said of a key that is none. */
 export const KEY_RULE = `must be a string of 1 to ${SHARED_KEY_CHARS_MAX} characters`;
@@ -133,6 +140,7 @@ export const jobRequestSchema = z.strictObject({
     description: "For imports: the job takes its place in its ordered key only when it is due, " +
       "like one that has inherited that key.",
   }),
+  parentKey,
   ...dedupShape,
   schedule: scheduleTimingSchema.optional()
     .meta({
@@ -235,16 +243,16 @@ export function dedupRuleOf(
 /** A validated request: durations and moments are ms. */
 export type JobRequest = z.output<typeof jobRequestSchema>;
 
-/** The options of a submission, with the fields of `collect` one by one. */
+/** The options of a submission, with the fields of `collect` one by one. `parentKey` counts as `concurrencyKey`. */
 type SubmissionOption =
-  | Exclude<keyof JobRequest, "collect">
+  | Exclude<keyof JobRequest, "collect" | "parentKey">
   | `collect.${keyof Exclude<JobRequest["collect"], false | undefined>}`;
 
 // A new option doesn't compile until it has a row there (collect.O1).
 ITEM_OPTIONS satisfies Record<SubmissionOption, ItemMeaning>;
 
 /** What a request says of a job beside its id and its time, validated. */
-export type JobTemplateRequest = Pick<JobRequest, keyof typeof jobShape>;
+export type JobTemplateRequest = Pick<JobRequest, keyof typeof jobShape | "parentKey">;
 
 /** What fills in for requests that say nothing. */
 export interface JobDefaults {
@@ -267,6 +275,8 @@ export interface JobDefaults {
   readonly takesItems?: boolean;
   /** Tells whether all nodes can read a job with this feature; absent: they can. */
   readonly allows?: Allows | undefined;
+  /** For a request's `parentKey`; absent: no job inherits it. */
+  readonly keyRules?: KeyRules | undefined;
   /** Who submits; absent: a caller without namespaces or a queue of its own. */
   readonly caller?: Submitter | undefined;
 }
@@ -336,7 +346,9 @@ export type TemplateResult =
 
 /** Fills in every default. The payload's nesting must be bounded. */
 export function jobSpec(request: JobRequest, context: SpecContext): SpecResult {
-  const made = jobTemplate(request, context);
+  // The job of a signal's key belongs to all its senders.
+  const own = request.signal ? { ...request, parentKey: undefined } : request;
+  const made = jobTemplate(own, context);
   if (!made.ok) return made;
   const spec: JobSpec = Object.assign(made.template, {
     runAtMs: request.runAt ?? context.nowMs + (request.delay ?? 0),
@@ -384,6 +396,9 @@ export function jobTemplate(own: JobTemplateRequest, defaults: JobDefaults): Tem
       "invalid",
     );
   }
+  if (own.parentKey !== undefined && defaults.mayBeShown) {
+    return refused("parentKey", "can't be used in a schedule: use concurrencyKey", "invalid");
+  }
   const exhausted = own.retry?.exhausted;
   if (exhausted !== undefined && defaults.allows?.("exhausted") === false) {
     return tooEarly("retry.exhausted");
@@ -426,7 +441,12 @@ export function jobTemplate(own: JobTemplateRequest, defaults: JobDefaults): Tem
     ...(request.traceContext !== undefined && { traceContext: request.traceContext }),
   };
   const isVaried = template.collect && namesSeparatingOption(own);
-  return { ok: true, template: isVaried ? withVariant(template, defaults) : template };
+  const job = isVaried ? withVariant(template, defaults) : template;
+  const { keyRules } = defaults;
+  return {
+    ok: true,
+    template: own.parentKey && keyRules ? withParentKey(job, own.parentKey, keyRules) : job,
+  };
 }
 
 /** Tells whether these are exactly the rules that the job has without them, so that they ask for nothing. */
@@ -470,7 +490,8 @@ export function templateProblem(all: readonly FieldError[]): Problem {
 
 /** A valid request as it came, without the fields in which its repetition under an Idempotency-Key may differ. */
 export function comparedPart(sent: unknown): object {
-  const { metadata: _, traceContext: _context, ...compared } = sent as JobTemplateRequest;
+  const { metadata: _, traceContext: _context, parentKey: _key, ...compared } =
+    sent as JobTemplateRequest;
   return compared;
 }
 

@@ -65,6 +65,7 @@ Deno.test("GET /openapi.json describes requests as they are sent", async () => {
       "maxPostponements",
       "metadata",
       "name",
+      "parentKey",
       "payload",
     ],
     "priority",

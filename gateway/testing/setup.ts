@@ -205,6 +205,7 @@ export function plainGatewayOptions(clock: Clock): GatewayOptions {
     allows: () => true,
     queueOf: () => undefined,
     optionsOf: () => undefined,
+    keyRules: { inherits: () => true, isOrdered: () => false },
     declaredRetry: () => undefined,
   };
 }

@@ -32,12 +32,13 @@ export interface SubmissionsOptions extends SubmissionDeps, Pick<RefusalDeps, "e
   readonly retries: ReadonlyMap<string, RetryPolicy>;
   readonly queueOf: QueueOf;
   readonly optionsOf: OptionsOf;
+  readonly keyRules: JobDefaults["keyRules"];
   readonly versions: VersionGate;
 }
 
 /** The parser of submissions, and the handler of relays. */
 export function submissionsOf(
-  { config, retries, queueOf, optionsOf, quotas, versions, ...deps }: SubmissionsOptions,
+  { config, retries, queueOf, optionsOf, keyRules, quotas, versions, ...deps }: SubmissionsOptions,
 ): {
   readonly defaults: JobDefaults;
   readonly read: ReadSubmission;
@@ -56,6 +57,7 @@ export function submissionsOf(
     inheritsPriority: config.jobs.finishStartedFirst,
     queueOf,
     optionsOf,
+    keyRules,
     allows: (feature) => versions.allows(feature),
   };
   return {

@@ -47,7 +47,7 @@ export async function takeFirstPlaces(
 ): Promise<void> {
   if (flow.state !== "running") return;
   const first = nodes.flatMap(({ job, key }, at) =>
-    job.concurrencyKey !== null && deps.isOrdered(job.queue) &&
+    job.concurrencyKey !== null && job.keyOrigin !== "caller" && deps.isOrdered(job.queue) &&
       flow.spec.nodes[at]?.edges.length === 0 && !isSettled(flow.nodes[at] as NodeStatus)
       ? { key, at }
       : []

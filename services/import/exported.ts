@@ -46,6 +46,7 @@ const REQUEST_FIELDS: {
   runAt: "copied",
   keepPlace: "copied",
   keyInherited: "copied",
+  parentKey: "not shown",
   traceContext: "copied",
   retry: "copied",
   delivery: "copied",

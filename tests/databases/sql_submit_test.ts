@@ -124,6 +124,11 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     }
   },
 
+  async "a job inherits its parentKey"({ app, client }) {
+    const id = await app.submit(`'payload', '7', options => '{"parentKey": "acme"}'`);
+    assert.equal((await client.reach(id, "completed") as Job)["concurrencyKey"], "acme");
+  },
+
   async "what SQL can check fails in the caller's transaction"({ app }) {
     for (
       const [args, message] of [

@@ -265,3 +265,38 @@ Deno.test("children escape the limit of such a queue only if the file or the API
     );
   }
 });
+
+Deno.test("a client's parentKey is inherited by the same settings, and takes no place in an order", async () => {
+  const { ask, send, until, submit, job, workerOf } = await protocolNode({
+    queues: { plain: { perKey: { inherit: false } }, ordered: { perKey: { ordered: true } } },
+  }, [{ name: "mail", concurrencyKey: "smtp", run: leaf }]);
+  const keyOf = async (id: string) => (await job(id) as { concurrencyKey?: string }).concurrencyKey;
+  const keyWith = async (options: object) =>
+    await keyOf((await submit({ name: "far", parentKey: "acme", ...options })).id);
+  assert.equal(await keyWith({}), "acme");
+  assert.equal(await keyWith({ collect: { wait: "1h" } }), "acme");
+  assert.equal(await keyWith({ concurrencyKey: "own" }), "own");
+  assert.equal(await keyWith({ name: "mail" }), "smtp");
+  assert.equal(await keyWith({ queue: "plain" }), null);
+  assert.equal(await keyWith({ unique: { key: "cart" }, signal: { name: "add" } }), null);
+  const scheduled = { name: "far", parentKey: "acme", schedule: { every: "1d" } };
+  assert.equal((await until(send("POST /job", scheduled))).status, 400);
+
+  // Whoever has the key's turn may be waiting for them.
+  await submit({ id: "parent", queue: "ordered", concurrencyKey: "acme" });
+  const worker = workerOf("w");
+  only(await worker.poll());
+  const heir = { name: "greet", queue: "ordered", parentKey: "acme" };
+  await submit({ id: "heir", ...heir });
+  assert.equal(only(await worker.poll()).jobId, "heir");
+  await ask("POST /flow", { id: "f", jobs: [{ key: "a", job: heir }] });
+  assert.equal(only(await worker.poll()).jobId, "f/a");
+  assert.deepEqual([await keyOf("heir"), await keyOf("f/a")], ["acme", "acme"]);
+});
+
+Deno.test("a request may be repeated with a parentKey that it didn't have", async () => {
+  const { client } = commandNode({ leaf });
+  const options = { idempotencyKey: "once" };
+  const { id } = await client.submit("leaf", null, options);
+  assert.equal((await client.submit("leaf", null, { ...options, parentKey: "acme" })).id, id);
+});

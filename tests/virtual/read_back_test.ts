@@ -10,6 +10,7 @@ import { type Json, only, protocolNode } from "../support/protocol_node.ts";
 /** Why a job doesn't show these options. */
 const NOT_SHOWN: Readonly<Record<string, string>> = {
   "delay": "it is spent at submission, and shown as runAt",
+  "parentKey": "it is spent at submission, and shown as concurrencyKey",
   "schedule": "it makes a schedule, and no job",
   "unique": "the key stores its rules, and the job only uniqueKey; an import warns of the loss",
   "signal": "it is spent at submission, and goes into the mailbox of the key's job",

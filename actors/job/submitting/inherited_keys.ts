@@ -17,7 +17,7 @@ import type { Draft, Snapshot } from "../../../runtime/snapshot.ts";
 import { takesPlaceAtOnce } from "../../order/turns.ts";
 import { decodeJob, draftOfState, JOB_KIND } from "../codec.ts";
 import { isItem } from "../collect/list.ts";
-import type { JobSpec } from "../spec.ts";
+import type { JobSpec, JobTemplate } from "../spec.ts";
 import { type JobChange, type JobStep, withState } from "../step.ts";
 import { childrenOf } from "../waits/outbox.ts";
 import { holdsKey } from "../waits/winding_down.ts";
@@ -41,6 +41,18 @@ type NewActor = Omit<Draft, "shard">;
 /** Gives the jobs that this commit creates the key that they inherit. */
 export function passOnKey(step: JobStep, change: JobChange, terms: KeyTerms): JobStep {
   return step.carries?.inserts === undefined ? step : withKeys(step, change, terms);
+}
+
+/**
+ * For a job that a handler submits through a client. It exists at once, so like a child it may be waited for, and takes
+ * no place (submit.IK2). A list always has one, because other items may name its key.
+ */
+export function withParentKey(job: JobTemplate, key: string, rules: KeyRules): JobTemplate {
+  const isForList = job.collect !== undefined;
+  if (job.concurrencyKey !== null || !(rules.inherits(job.queue) ?? !isForList)) return job; // (submit.IK4)
+  const heir = { ...job, concurrencyKey: key };
+  if (!isForList) return { ...heir, keyOrigin: "caller" };
+  return rules.isOrdered(job.queue) ? { ...heir, keyOrigin: "submitter" } : heir;
 }
 
 /** A job that creates others in one commit. */

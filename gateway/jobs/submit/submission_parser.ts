@@ -103,6 +103,7 @@ export class SubmissionParser {
       queueOf: this.defaults.queueOf,
       optionsOf: this.defaults.optionsOf,
       allows: this.defaults.allows,
+      keyRules: this.defaults.keyRules,
       takesItems: true,
       caller,
       traceId,

@@ -1,4 +1,6 @@
-"""A task that a tenant's job submits with `.delay` doesn't inherit its key."""
+"""The tasks that a tenant's job submits inherit its key."""
+
+import asyncio
 
 import pytest
 
@@ -6,33 +8,45 @@ import orrery
 from orrery.testing import TestNode
 
 
-def test_the_workers_log_says_so_once_for_each_task(caplog: pytest.LogCaptureFixture) -> None:
+def test_tasks_inherit_the_key_unless_they_have_or_decline_one(
+    caplog: pytest.LogCaptureFixture,
+) -> None:
+    keys: dict[str, str | None] = {}
+
     @orrery.task
-    def forgetful() -> None:
-        pass
+    def note(way: str) -> None:
+        ctx = orrery.current_context()
+        assert ctx is not None
+        keys[way] = ctx.concurrency_key
 
     @orrery.task(concurrency_key="smtp")
     def with_own_key() -> None:
-        pass
-
-    @orrery.task
-    def told() -> None:
-        pass
+        note("declared")
 
     @orrery.task
     def notify() -> None:
-        forgetful.delay()
-        forgetful.s().delay()
+        note.delay("delay")
+        note.apply_async(["apply_async"])
+        asyncio.run(note.delay_async("delay_async"))
+        for _ in range(2):
+            note.options(idempotency_key="once").delay("repeated")
+        note.s("signature").delay()
+        orrery.group(note.s("group")).delay()
+        (note.si("first") | note.si("second")).delay()
         with_own_key.delay()
-        with_own_key.s().delay()
-        told.options(concurrency_key="acme").delay()
-        told.options(concurrency_key=orrery.NO_KEY).delay()
+        note.options(concurrency_key="zeta").delay("named")
+        note.options(concurrency_key=orrery.NO_KEY).delay("declined")
+        orrery.group(note.options(concurrency_key=orrery.NO_KEY).s("declined in a group")).delay()
 
-    with TestNode():
-        for tenant in ("acme", "zeta"):
-            job = notify.options(concurrency_key=tenant).delay()
-            job.result()
-            assert list(job.logs()) == []
-    [line] = caplog.messages
-    assert "forgetful was submitted without" in line
-    assert "perKey.inherit" in line
+    with TestNode() as node:
+        notify.options(concurrency_key="acme").delay().result()
+        note.delay("outside")
+        node.advance("1m")
+    heirs = ("delay", "apply_async", "delay_async", "signature", "group", "first", "second")
+    assert keys == {
+        **dict.fromkeys((*heirs, "repeated"), "acme"),
+        **dict.fromkeys(("declined", "declined in a group", "outside")),
+        "declared": "smtp",
+        "named": "zeta",
+    }
+    assert caplog.messages == []

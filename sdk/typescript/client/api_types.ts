@@ -2842,6 +2842,8 @@ export interface components {
             readonly keepPlace?: boolean;
             /** @description For imports: the job takes its place in its ordered key only when it is due, like one that has inherited that key. */
             readonly keyInherited?: boolean;
+            /** @description For libraries: the `concurrencyKey` of the job whose handler sends this request. The new job inherits it, unless it has a key, or its queue has `perKey.inherit: false`. */
+            readonly parentKey?: string;
             /** @description Allows only one unfinished job with this key. */
             readonly unique?: {
                 /** @example invoice-7 */
@@ -3582,6 +3584,8 @@ export interface components {
             readonly retry?: components["schemas"]["RetryRequest"];
             /** @description Null removes it. */
             readonly timeout?: (number | string) | null;
+            /** @description Null removes it. */
+            readonly idleTimeout?: (number | string) | null;
             /** @description Null removes it. */
             readonly expires?: (number | string) | null;
             /** @description A tag. */
@@ -4383,6 +4387,8 @@ export interface components {
             readonly traceContext?: {
                 readonly [key: string]: string;
             };
+            /** @description For libraries: the `concurrencyKey` of the job whose handler sends this request. The new job inherits it, unless it has a key, or its queue has `perKey.inherit: false`. */
+            readonly parentKey?: string;
             readonly runAt?: components["schemas"]["Instant"];
             /** @description ms as a number, or text like "250ms", "30s", "90 min", "1h30m", "7d", "2w", "PT30S"; 0 ms to 315619200000 ms. */
             readonly delay?: number | string;

@@ -61,7 +61,7 @@ begin
     if not submit_is_whole(value, 0, 9) then perform submit_refuse(path, 'must be a whole number from 0 to 9'); end if;
   elsif path = 'retry.attempts' then
     if not submit_is_whole(value, 1, 100) then perform submit_refuse(path, 'must be a whole number from 1 to 100'); end if;
-  elsif path = 'concurrencyKey' then
+  elsif path in ('concurrencyKey', 'parentKey') then
     if not submit_matches(value, id_pattern, 100) then perform submit_refuse(path, 'must be 1 to 100' || id_chars); end if;
   elsif path = 'id' then
     if not submit_matches(value, id_pattern, 200) then perform submit_refuse(path, 'must be 1 to 200' || id_chars); end if;

@@ -15,7 +15,7 @@ from .._protocol.options import job_request, payload_for
 from .celery_results import AsyncResult
 from .flow_jobs import new_flow_id
 from .job_rules import SHARED_KEYS
-from .submissions import TaskCall, announced
+from .submissions import TaskCall, announced, with_parent_key
 
 FLOW_JOBS_MAX = 2_000
 FLOW_EDGES_MAX = 10_000
@@ -76,7 +76,7 @@ class FlowPlan:
             one if how == "fail" else {"key": one, "onFailure": how} for one, how in parents.items()
         ]
         payload = payload_for(handler, job.get("payload"), f"the payload of {name}")
-        request = {**job, "payload": payload}
+        request = {**with_parent_key(job), "payload": payload}
         if isinstance(handler, str):  # `submit_flow` takes such a job in the API's own form.
             request = job_request(handler, request)
         self._nodes.append(node := {"key": key, "job": request, "dependsOn": edges})

@@ -15,7 +15,7 @@ from .._protocol.task_settings import task_settings
 from .canvas import Canvas, Place, PlainJob
 from .flow_plan import FlowPlan
 from .signature import Signature
-from .submissions import TaskCall, announced, warn_in_replay
+from .submissions import TaskCall, announced, warn_in_replay, with_parent_key
 
 _SHARED_FLOW_JOBS = 200
 """Single tasks share a flow until it has so many jobs, which saves requests."""
@@ -77,7 +77,7 @@ class MemberFlows:
 def submit_jobs(
     members: Sequence[Signature[Any] | PlainJob], shared: Mapping[str, Any], error: _PartialError
 ) -> list[JobHandle[Any]]:
-    jobs = [{**one._as_job(), **shared} for one in members]
+    jobs = [with_parent_key({**one._as_job(), **shared}) for one in members]
     if task_settings.on_submit:
         calls = map(_call_of, members)
         jobs = [

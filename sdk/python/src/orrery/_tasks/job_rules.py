@@ -13,7 +13,7 @@ from .._protocol.value_limit import why_too_large
 from .._values.durations import milliseconds, parse_time
 from .._values.json_text import to_text
 
-_FIELDS = {"name", "traceContext", *map(camel_case, SubmitOptions.__annotations__)}
+_FIELDS = {"name", "traceContext", "parentKey", *map(camel_case, SubmitOptions.__annotations__)}
 _NAME = (
     r"(?!orrery\.)[A-Za-z0-9][A-Za-z0-9._:-]{0,99}",
     'must be 1 to 100 characters from A-Z a-z 0-9 . _ : -, and not begin with "orrery."',

@@ -1,4 +1,4 @@
-"""What happens in the submitting process before a job of a task is sent: hooks, and warnings."""
+"""What happens before a job of a task is sent: hooks, the key that it inherits, and warnings."""
 
 from __future__ import annotations
 
@@ -24,8 +24,8 @@ class TaskCall(NamedTuple):
 
 
 def announced(call: TaskCall, options: Mapping[str, Any]) -> Any:
-    """Calls the hooks `on_submit`, and returns the options with the id that they were told."""
-    _warn_of_lost_key(call.task, options)
+    """Calls the hooks `on_submit`, and returns the options to send, with the id that they heard."""
+    options = with_parent_key(options)
     if not (hooks := task_settings.on_submit):
         return options
     if not any(options.get(name) for name in ("id", "idempotency_key", *SHARED_KEYS)):
@@ -68,17 +68,12 @@ def warn_in_replay(name: str, options: Mapping[str, Any]) -> None:
         logger.warning("Job %s (%s): %s", attempt.data["jobId"], attempt.handler.name, line)
 
 
-def _warn_of_lost_key(task: Handler[Any, Any], options: Mapping[str, Any]) -> None:
-    """The node can't tell that a job has made this request. It may be meant, so it is said once."""
+def with_parent_key(options: Mapping[str, Any]) -> Any:
+    """Inside a tenant's job, tells the node its key. Only the node knows which queues inherit."""
     attempt = current_attempt.get()
-    if attempt is None or "concurrencyKey" in task.declaration or "concurrency_key" in options:
-        return
-    if attempt.data.get("concurrencyKey") and task._is_first_warning("the concurrency key"):
-        logger.warning(
-            "Job %s (%s): %s was submitted without this job's concurrency key, as .delay does even"
-            " with perKey.inherit. To pass it on, use .options(concurrency_key=…). If you mean it,"
-            " use concurrency_key=orrery.NO_KEY. This is said once for each task",
-            attempt.data["jobId"],
-            attempt.handler.name,
-            task.name,
-        )
+    if attempt is None or options.get("concurrency_key") is not None:
+        return options
+    key = attempt.data.get("concurrencyKey")
+    # Nodes of 0.10.0 refuse both fields.
+    is_known = attempt.data.get("takesSubmitOrder")
+    return {**options, "parent_key": key} if key and is_known else options

@@ -18,6 +18,7 @@ from .._client.hidden_values import require_values
 from .._errors import RefusedError, UnsendableError
 from .._handler.definition import allows_retries
 from .._protocol.options import JobDefaults, SubmitOptions
+from .._tasks.submissions import with_parent_key
 from ._results import aware, new_result, payload_of, result_of_job
 from ._settings import Advice, unchecked
 from ._task_handlers import find_handler, handler_of
@@ -58,7 +59,7 @@ class OrreryBackend(BaseTaskBackend):
         options["priority"] = bisect.bisect_right(_PRIORITY_STEPS, task.priority)
         if task.run_after is not None:
             options["run_at"] = aware(task.run_after)
-        job = default_client().submit(handler_of(task), payload, **options)
+        job = default_client().submit(handler_of(task), payload, **with_parent_key(options))
         result = new_result(task, job.id, task.queue_name, payload)
         task_enqueued.send(type(self), task_result=result)
         return result

@@ -90,6 +90,8 @@ class Jobs:
             self.catch_up()
         handler = self.handlers.get(request["name"])
         request = with_defaults(request, handler.declaration if handler else {})
+        if "parentKey" in request:
+            request.setdefault("concurrencyKey", request["parentKey"])
         job.request, job.payload = request, payload
         job.queue = request.get("queue") or (handler and handler.queue) or job.queue
         due_ms = moment_ms(request.get("runAt") or request.get("delay", "0s"), job.agenda.now_ms)

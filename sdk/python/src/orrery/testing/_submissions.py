@@ -34,7 +34,9 @@ def submit(
     earlier = None if job_key is None else jobs.by_key.get(job_key)
 
     if earlier is not None and kind is None:
-        blank = dict.fromkeys(OF_CALLER)
+        blank = dict.fromkeys((*OF_CALLER, "parentKey"))
+        if "parentKey" in earlier.request and "concurrencyKey" not in request:
+            blank["concurrencyKey"] = None
         if (earlier.request | blank, earlier.payload) != (request | blank, payload):
             raise Refusal(422, "the idempotency key was used for another request")
         return earlier, None
