@@ -22,6 +22,7 @@ const BY_VALUE: Spelling = {
 };
 /** In hex: 96 bits. */
 const DIGEST_CHARS = 24;
+const DEFAULT_QUEUE = "default";
 
 type Job = Readonly<Record<string, unknown>>;
 
@@ -32,9 +33,9 @@ export class RowKeys {
 
   /** The key of the next row (cli.R1). Rows with the same `id` have the same key only if they are equal. */
   next(job: Job, content: FileJob["content"]): string {
-    const { queue, ...others } = (content?.() ?? job) as Job;
+    const { queue = DEFAULT_QUEUE, ...others } = (content?.() ?? job) as Job;
     const digest = digestOf(others);
-    const inQueue = queue === undefined ? digest : digestOf([queue, digest]);
+    const inQueue = queue === DEFAULT_QUEUE ? digest : digestOf([queue, digest]);
     if (job["id"] != null || sharesKey(job)) return inQueue;
     const seen = this.#seen[parseInt(inQueue.charAt(0), 16)]!;
     const mark = parseInt(inQueue.slice(1, 14), 16);
@@ -45,7 +46,7 @@ export class RowKeys {
 }
 
 /** The id of the job of a row that has none of its own (cli.R1). Naming the default queue changes nothing. */
-export function rowIdOf(rowKey: string, queue: unknown = "default"): string {
+export function rowIdOf(rowKey: string, queue: unknown = DEFAULT_QUEUE): string {
   return `row-${digestOf([queue, rowKey])}`;
 }
 

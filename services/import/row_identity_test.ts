@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
+import { textOf } from "../../runtime/files/text.ts";
 import { jobsOf } from "./job_file.ts";
 import { rowIdOf, RowKeys } from "./row_identity.ts";
 
@@ -50,4 +52,45 @@ Deno.test("rows differ by handler and queue, and equal ones by their count (cli.
   const ids = await idsOf("name,queue\na,\nb,\na,mail\na,");
   assert.equal(new Set(ids).size, 4);
   assert.deepEqual(await idsOf('{"queue":"mail","name":"a"}\n{"name":"a"}'), [ids[2], ids[0]]);
+});
+
+Deno.test("equal rows are counted together, whether or not they name the default queue", async () => {
+  assert.deepEqual(await idsOf("name,queue\na,default\na,"), await idsOf("name\na\na"));
+});
+
+Deno.test("the way in which a table was saved changes no row's id (cli.R1)", async () => {
+  const table = [
+    ["name", "who", "floor", "sum", "note"],
+    ["a", "Zo\u00eb", "", "12.50", "two\nlines"],
+    ["a", "", "3", "7", 'a "b", c; d'],
+    ["a", "Al", "4", "8", ""],
+  ];
+  const saved = (separator: string, { end = "\n", behind = "", quoted = /[",;\n]/ } = {}) =>
+    table.map((cells) =>
+      cells.map((cell) => quoted.test(cell) ? `"${cell.replaceAll('"', '""')}"` : cell)
+        .join(separator) + behind
+    ).join("\n").replaceAll("\n", end);
+  const plain = saved(",");
+  const forms = {
+    "UTF-8 with a mark": textOf(Buffer.from(`\ufeff${plain}`)),
+    "UTF-16": textOf(Buffer.from(`\ufeff${saved("\t", { end: "\r\n" })}`, "utf16le")),
+    "decomposed accents": plain.normalize("NFD"),
+    "CR": saved(",", { end: "\r" }),
+    "semicolons": saved(";"),
+    "bars": saved("|"),
+    "a line for the separator": `sep=;\r\n${saved(";", { end: "\r\n" })}`,
+    "all in quotes": saved(",", { quoted: /^/ }),
+    "tabs, all in quotes": saved("\t", { quoted: /^/ }),
+    "empty lines": `${plain}\n\n,,,,\n`,
+    "an empty column": saved(",", { behind: "," }),
+    "tabs, empty columns": saved("\t", { behind: "\t\t" }),
+    "spaces around cells": plain.replace("Al", "\u00a0Al "),
+  };
+  const ids = await idsOf(plain);
+  assert.equal(ids.length, 3);
+  const changed = [];
+  for (const [form, text] of Object.entries(forms)) {
+    if (String(await idsOf(text)) !== String(ids)) changed.push(form);
+  }
+  assert.deepEqual(changed, []);
 });
