@@ -40,7 +40,9 @@ export function withRepetitions(route: Route, requests: RequestService): Route {
     const { "Idempotency-Key": key } = headers as { "Idempotency-Key": string | null };
     if (key === null || Object(body).dryRun) return await route.handle(request, caller);
     const name = JSON.stringify([caller.principal.name, route.id, params, key]);
-    const fingerprint = sha256(JSON.stringify([query, request.sent]), "base64url");
+    // Callers with one name may have different namespaces, and a first answer is given without a look at its thing.
+    const namespaces = caller.principal.namespaces?.toSorted();
+    const fingerprint = sha256(JSON.stringify([query, request.sent, namespaces]), "base64url");
     const turn = await requests.begin<Reply<number, unknown> | null>(name);
     if (turn.kind === "unknown") return UNKNOWN;
     if (turn.kind === "too-many") return TOO_MANY;

@@ -5,7 +5,7 @@
  * can store the beginning of a try, and the next try may begin only if this one has changed nothing. The records are
  * receipts, like those of items. None is ever changed, and none holds a value of a job.
  *
- * Invariant: requests.RR1. For {@link REQUEST_KEPT_MS} after the first try, at most one try takes effect.
+ * Invariant: requests.RR1. For {@link REQUEST_KEPT_MS} after a try that may have taken effect, no other one begins.
  * @module
  */
 import { RECEIPT_KIND } from "../../actors/job/collect/receipt_kind.ts";
@@ -40,7 +40,7 @@ export type RequestService = Pick<RequestReceipts, keyof RequestReceipts>;
 
 export class RequestReceipts {
   constructor(
-    private readonly system: Pick<ActorSystem, "create" | "read">,
+    private readonly system: Pick<ActorSystem, "create" | "readAll">,
     private readonly clock: Pick<Clock, "wallMs">,
   ) {}
 
@@ -48,20 +48,23 @@ export class RequestReceipts {
   async begin<Note>(name: string): Promise<Turn<Note>> {
     const hash = `r${sha256(name, "base64url")}`;
     const expireAtMs = this.clock.wallMs() + REQUEST_KEPT_MS;
-    for (let at = 0; at < TRIES_MAX; at++) {
-      const endId = receiptId(hash, `${at}-end`);
-      const { kind } = await this.#store(receiptId(hash, `${at}`), null, expireAtMs);
-      if (kind === "created") {
-        const end = (how: TryEnd<Note>) =>
-          this.#store(endId, how, expireAtMs).then(() => {}, reportIfBug);
-        return { kind: "begun", end };
-      }
-      const ended = await this.system.read(endId);
-      if (ended === undefined) return { kind: "unknown" };
-      const how = JSON.parse(ended.body) as TryEnd<Note>;
+    const ids = Array.from({ length: TRIES_MAX }, (_, at) => [`${at}`, `${at}-end`]).flat()
+      .map((part) => receiptId(hash, part));
+    // Only the last try counts: the records of earlier ones expire before its own.
+    const stored = await this.system.readAll(ids);
+    const last = stored.findLastIndex((record) => record !== undefined);
+    if (last >= 0) {
+      if (last % 2 === 0) return { kind: "unknown" };
+      const how = JSON.parse(stored[last]!.body) as TryEnd<Note>;
       if (how !== null) return { kind: "done", ...how };
     }
-    return { kind: "too-many" };
+    const [beginId, endId] = ids.slice(last + 1);
+    if (beginId === undefined || endId === undefined) return { kind: "too-many" };
+    const { kind } = await this.#store(beginId, null, expireAtMs);
+    if (kind !== "created") return { kind: "unknown" };
+    const end = (how: TryEnd<Note>) =>
+      this.#store(endId, how, expireAtMs).then(() => {}, reportIfBug);
+    return { kind: "begun", end };
   }
 
   #store(id: ActorId, body: unknown, expireAtMs: number) {

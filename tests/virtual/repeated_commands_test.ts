@@ -94,3 +94,15 @@ Deno.test("a key is used up by a command that was done, not by one that was refu
   assert.equal(await retry({ fromStart: true, payload: "other" }), 422);
   assert.equal(runs.length, 2);
 });
+
+Deno.test("a command is known for a day after its effect, also if it was refused before", async () => {
+  const { post, runs, time, world } = setup();
+  const trigger = async () => (await post("/schedule/nightly/trigger", {}, "a")).status;
+  assert.equal(await trigger(), 404);
+  await post("/schedule", NIGHTLY);
+  await time.pass("23h");
+  assert.equal(await trigger(), 202);
+  await time.pass("2h");
+  await world.store.sweep({ nowMs: time.nowMs, limit: 500 });
+  assert.deepEqual([await trigger(), runs.length], [202, 1]);
+});
