@@ -68,7 +68,7 @@ export const importJobs: RunProgram = async (plan, world) => {
   try {
     const { jobs, bytes } = await openJobs(() => world.openFile(path), { choice, options });
     for await (const { rows, bytesRead } of batches(jobs, { batch, report })) {
-      if (!lacksZone) await run.carryOut(rows, await steps.next(rows));
+      if (!lacksZone) await run.carryOut(rows, steps);
       report.tell({ isEnd: false });
       progress.show({ done: bytesRead, total: bytes, note: report.summary(verb) });
     }
@@ -119,16 +119,21 @@ class ImportRun {
     private readonly terms: { readonly submit: Submit | null; readonly skips: boolean },
   ) {}
 
-  async carryOut(rows: readonly JobRow[], steps: readonly Step[]): Promise<void> {
+  async carryOut(rows: readonly JobRow[], plan: ImportPlan): Promise<void> {
+    const steps = await plan.next(rows);
     const jobs = steps.flatMap((step) => step.kind === "submit" ? [step.job] : []);
-    const outcomes = (await this.terms.submit?.(jobs as BulkJob<AnyHandlers>[]))?.values();
-    for (const [at, step] of steps.entries()) {
+    const answers = (await this.terms.submit?.(jobs as BulkJob<AnyHandlers>[]))?.values();
+    const outcomes = steps.map(({ kind }) => kind === "submit" ? answers?.next().value : undefined);
+    const unaccepted = steps.filter((_, at) =>
+      outcomes[at]?.kind === "exists" || outcomes[at]?.kind === "refused"
+    );
+    for (const [at, step] of (await plan.revised(steps, unaccepted)).entries()) {
       const { line } = rows[at]!;
       if (step.kind === "refused") this.report.refuse({ line, status: step.status, why: step.why });
       else if (step.kind === "exists") this.#exists(line, step);
       else {
         const planned = { kind: "accepted", job: { warnings: step.warnings } } as const;
-        this.#count(rows[at]!, step, outcomes?.next().value ?? planned);
+        this.#count(rows[at]!, step, outcomes[at] ?? planned);
       }
     }
   }

@@ -1,6 +1,10 @@
 /**
  * ImportPlan: decides for each row whether it is submitted, and under which id. A dry run and an import go by the same plan.
  *
+ * Intuition: asking about a row costs the node almost as much as submitting it. So after a new row, an import takes the
+ * next ones of its handler and queue for new too. Their ids keep them from running twice, and it asks only about those
+ * that the node then doesn't accept.
+ *
  * Not here: what makes two rows the same (import/row_identity.ts).
  * @module
  */
@@ -20,6 +24,8 @@ export type Step =
     readonly job: Job;
     readonly isByContent: boolean;
     readonly warnings: readonly string[];
+    /** The row, if it is taken for new without asking. */
+    readonly presumed?: Named;
   }
   | { readonly kind: "exists"; readonly isByContent: boolean; readonly repeats?: number }
   | { readonly kind: "refused"; readonly status: number | null; readonly why: string };
@@ -43,6 +49,8 @@ export class ImportPlan {
   readonly #ids = new Map<unknown, Named>();
   /** The first line whose numbered id belongs to a different job. */
   #movedLine: number | undefined;
+  /** The handlers, each with a queue, whose last row was new, and got the id from the node that it would get here. */
+  readonly #fresh = new Set<string>();
 
   constructor(private readonly previews: Previews, private readonly terms: PlanTerms) {}
 
@@ -50,9 +58,33 @@ export class ImportPlan {
   async next(rows: readonly JobRow[]): Promise<Step[]> {
     if (!this.terms.isDryRun) this.#ids.clear();
     const named = rows.map((row) => this.#named(row));
-    const previews = await this.previews.of(named);
-    this.#movedLine ??= named.find(({ by }, at) => by === "line" && differs(previews[at]!))?.line;
-    return named.map((row, at) => this.#stepOf(row, previews[at]!));
+    const asked = await this.#ask(named.filter((row) => !this.#isPresumedNew(row)));
+    return named.map((row) =>
+      asked.get(row) ?? { ...this.#stepOf(row, { status: 202 }), presumed: row }
+    );
+  }
+
+  /** `steps`, with what the node says about those `unaccepted` ones that were taken for new. */
+  async revised(steps: readonly Step[], unaccepted: readonly Step[]): Promise<Step[]> {
+    const rowOf = (step: Step) => step.kind === "submit" ? step.presumed : undefined;
+    const asked = await this.#ask(unaccepted.flatMap((step) => rowOf(step) ?? []));
+    return steps.map((step) => asked.get(rowOf(step)) ?? step);
+  }
+
+  async #ask(rows: readonly Named[]): Promise<ReadonlyMap<Named | undefined, Step>> {
+    const previews = await this.previews.of(rows);
+    this.#movedLine ??= rows.find(({ by }, at) => by === "line" && differs(previews[at]!))?.line;
+    for (const [at, { by, job, rowKey }] of rows.entries()) {
+      if (by !== "content" || this.terms.isDryRun || this.terms.again) continue;
+      const { status, id } = previews[at]!;
+      if (status === 202 && id === rowIdOf(rowKey!, job["queue"])) this.#fresh.add(placeOf(job));
+      else this.#fresh.delete(placeOf(job));
+    }
+    return new Map(rows.map((row, at) => [row, this.#stepOf(row, previews[at]!)]));
+  }
+
+  #isPresumedNew({ by, job }: Named): boolean {
+    return by === "content" && this.#fresh.has(placeOf(job));
   }
 
   #named({ line, job: written, content }: JobRow): Named {
@@ -102,6 +134,10 @@ export class ImportPlan {
     const id = isByContent ? preview.id ?? rowIdOf(rowKey!, job["queue"]) : job["id"];
     return { kind: "submit", job: { ...job, id }, isByContent, warnings };
   }
+}
+
+function placeOf({ name, queue }: Job): string {
+  return JSON.stringify([name, queue]);
 }
 
 function differs({ status, id }: Preview): boolean {

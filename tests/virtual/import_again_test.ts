@@ -8,10 +8,15 @@ import { protocolNode } from "../support/protocol_node.ts";
 
 async function scene({ hasPreview = true } = {}) {
   const { world, ask, until } = await protocolNode();
+  /** The rows that the node was asked about. */
+  const previewed: unknown[] = [];
   const run = async (lines: readonly string[], options = "") => {
     const { world: outside, printed, complaints } = fakeWorld({
       files: { file: lines.join("\n") },
       fetch: async (input, init) => {
+        if (String(input).endsWith("/jobs/preview")) {
+          previewed.push(...(await new Response(init?.body).json()).rows);
+        }
         const url = hasPreview ? input : String(input).replace("/jobs/preview", "/jobs/none");
         return await world.gateway.fetch(new Request(url, init));
       },
@@ -23,7 +28,7 @@ async function scene({ hasPreview = true } = {}) {
   const payloads = async () =>
     (await ask<{ jobs: Job[] }>("GET /jobs?limit=100")).jobs
       .map(({ payload }) => JSON.stringify(payload)).sort();
-  return { run, payloads, ask };
+  return { run, payloads, ask, previewed };
 }
 
 Deno.test("a file that is imported again runs its rows again only with --again (cli.I2)", async () => {
@@ -120,4 +125,20 @@ Deno.test("a node of the previous release gets each row once too", async () => {
   assert.match((await run(["n", "0", "1", "2"])).out, /^1 accepted {2}2 there already/);
   assert.match((await run(["n", "0", "1"], "--again")).out, /^2 accepted/);
   assert.equal((await payloads()).length, 5);
+});
+
+Deno.test("the node reads the rows of a new file once, and still tells the known ones apart", async () => {
+  const { run, payloads, previewed } = await scene();
+  const options = "--text v --batch 2 --skip-imported";
+  const header = "v,collect.key,collect.wait";
+  const lines = (...rows: string[]) => [header, ...rows];
+  assert.match((await run(lines("a", "b", "c", "1.1", "d", "2.5,k,1h"), options)).out, /^6 acc/);
+  assert.equal(previewed.length, 2);
+  for (const dry of ["--dry-run", ""]) {
+    const rows = lines("x", "y", "c", "1.10", "p", "q", "2.50,k,1h", "z");
+    const { out, err } = await run(rows, `${options} ${dry}`);
+    assert.match(out, /^5 .* {2}2 there already {2}1 refused/, err);
+    assert.match(err, /^line 5: .*other values/m);
+  }
+  assert.equal((await payloads()).length, 11);
 });
