@@ -215,3 +215,10 @@ Deno.test("an answer that is cut down doesn't announce the length of the whole o
   assert.deepEqual([made.status, Object.keys(made.json)], [202, ["id", "state"]]);
   assert.equal(made.headers.get("content-length"), null);
 });
+
+Deno.test("a preview tells a key that may only write which rows are items", async () => {
+  const { ask, as } = guarded(entry("sender", { scopes: ["write"] }));
+  const rows = [{ job: { id: "a", name: "mail", collect: { key: "k", wait: "1h" } } }];
+  const { json } = await ask("POST /jobs/preview", { ...as("sender"), body: { rows } });
+  assert.deepEqual(json.outcomes, [{ status: 202, id: "a", isItem: true }]);
+});

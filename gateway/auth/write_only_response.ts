@@ -67,10 +67,10 @@ function visibleOf(name: string, value: unknown): unknown {
     return (value as object[]).map((one) => ({ ...one, example: undefined, ids: undefined }));
   }
   if (name !== "outcomes") return value;
-  // Of a batch: what `POST /job` tells in its status, its headers and its refusals.
+  // Of a batch or a preview: what `POST /job` tells in its status, its headers and its refusals.
   return (value as Record<string, unknown>[]).map((
-    { status, id, deduplicated, problem, retryAfterS },
-  ) => ({ status, id, deduplicated, problem, retryAfterS }));
+    { status, id, isItem, deduplicated, problem, retryAfterS },
+  ) => ({ status, id, isItem, deduplicated, problem, retryAfterS }));
 }
 
 /** Of a dry run: enough to ask before undos run. */

@@ -6,6 +6,7 @@
  */
 import { z } from "../../deps.ts";
 import type { Clock } from "../../runtime/clock.ts";
+import { noteForAudit } from "../audit/audit_notes.ts";
 import { invalid, Problem } from "../http/problem.ts";
 import { missing, unmetProblem } from "../http/refusals.ts";
 import { Reply } from "../http/reply.ts";
@@ -194,7 +195,8 @@ function replayRoute({ webhooks, clock }: WebhookDeps): Route {
     body: { schema: replaySchema },
     responses: AS_NOW,
     repetition: ({ params: { id } }) => current(webhooks, id),
-    handle: async ({ params: { id }, body }) => {
+    handle: async ({ params: { id }, body, raw }) => {
+      if (body.dryRun) noteForAudit(raw, { dryRun: true });
       if ("atMs" in body && body.atMs > clock.wallMs() + CLOCKS_DIFFER_MS) {
         return invalid([{ path: "from", message: IN_THE_FUTURE }]);
       }

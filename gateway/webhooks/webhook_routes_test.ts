@@ -2,6 +2,8 @@ import assert from "node:assert/strict";
 import { keptEventId, webhookActorId } from "../../actors/webhook/ids.ts";
 import { webhookEventSample } from "../../actors/webhook/testing/samples.ts";
 import type { WebhookMessage } from "../../actors/webhook/messages.ts";
+import { VirtualClock } from "../../runtime/testing/virtual_clock.ts";
+import { Audit } from "../audit/audit.ts";
 import { setup } from "../testing/setup.ts";
 import { MADE_SECRET } from "../testing/webhooks.ts";
 import { WebhookCache } from "../../services/webhooks/webhook_cache.ts";
@@ -193,4 +195,15 @@ Deno.test("a repetition is not done if the first outcome is unknown, but if noth
   const { status, json } = await replay("a");
   assert.deepEqual([status, json.repeatable, await waiting()], [504, false, 3]);
   assert.deepEqual([(await replay("b")).status, await waiting()], [200, 0]);
+});
+
+Deno.test("the audit log tells a replay's dry run from a replay", async () => {
+  const lines: string[] = [];
+  const sink = (line: unknown) => void lines.push(JSON.stringify(line));
+  const { ask } = setup({ audit: new Audit({ clock: new VirtualClock(0), sink }) });
+  await ask("POST /webhook", { body: BODY });
+  for (const dryRun of [true, false]) {
+    await ask("POST /webhook/in/replay", { body: { sequence: 1, dryRun } });
+  }
+  assert.deepEqual(lines.slice(1).map((line) => line.includes('"dryRun":true')), [true, false]);
 });
