@@ -50,6 +50,7 @@ async function fill(client: Client, receiver: Receiver): Promise<void> {
   await client.queue("still", { paused: true });
   await client.queue("bad", { concurrency: 1 });
   await ask(client, "PUT /queue/still/cooldown", 200, { for: "1h" });
+  await ask(client, "PUT /tenant/bad", 200, { concurrency: 1 });
   await ask(client, "PUT /queue/paced", 200, { rate: { limit: 100, per: "second" } });
   await ask(client, "PUT /alerts/rules/stored", 200, { on: ["node.lost"], channels: ["ops"] });
   for (const id of ["bad", "good"]) {
@@ -91,6 +92,7 @@ async function damage(path: string): Promise<Snapshot[]> {
     "order",
     "order-page",
     "pause",
+    "tenant",
   ];
   const victims: Snapshot[] = [];
   for (const kind of Object.keys(STORED_KINDS)) {
@@ -163,6 +165,9 @@ async function repair(
   assert.equal((await ask(client, "PUT /queue/bad", 200, { concurrency: 2 }))["paused"], true);
   await client.queue("bad", { paused: false });
   await client.reach("held", "completed");
+  await client.submit({ id: "of-tenant", name: "echo", concurrencyKey: "bad" });
+  await ask(client, "PUT /tenant/bad", 200, { concurrency: 2 });
+  await client.reach("of-tenant", "completed");
   await ask(client, "PUT /schedule/bad", 201, { every: "1h", job: STILL });
   for (const path of ["job/bad-job", "flow/bad", "webhook/bad", "key/bad"]) {
     await ask(client, `DELETE /${path}`, 204);
