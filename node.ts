@@ -107,13 +107,13 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   const exposed = asks ? null : publicNameProblem(config);
   if (exposed !== null) await orUndo(Promise.reject(new Error(exposed)));
   const boot = instanceId(randomName(), VERSION);
-  let running = (): number => 0;
+  let load = () => ({ running: 0, waiting: 0 });
   const { cluster, whyAlone } = await orUndo(openCluster({
     ...options,
     asksForKeys: asks,
     boot,
     url: served.url,
-    running: () => running(),
+    load: () => load(),
     onDrain: () => options.onDrain?.(),
   }));
   undo.push(() => cluster?.close());
@@ -124,7 +124,7 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
     Promise.try(() => partsOf({ store, boot, cluster, metrics, brokers, description }, options)),
   );
   parts.features.calendars.cache.setFiles(calendars);
-  running = () => parts.slots.running;
+  load = () => parts.slots.load;
   for (const read of readsOf(parts)) await orUndo(untilReachable(options, read));
   if (asks) {
     parts.keys.require();

@@ -6,7 +6,7 @@
  * last reported load.
  *
  * Invariant: dispatch.PC1. A node that has no free slot left, as far as is known, is not chosen, nor one that refused
- * within `PEER_FULL_MS`.
+ * within `PEER_FULL_MS`. A reserved slot is not free: an attempt that is refused has cost two commits and its queue's turn.
  * Source: Mitzenmacher, The Power of Two Choices in Randomized Load Balancing (2001).
  * @module
  */
@@ -57,7 +57,7 @@ export class PeerSelector {
   }
 
   #taken({ boot, load }: Peer, nowMs: number): number {
-    return (load?.running ?? 0) + this.#sentTo(boot, nowMs).length;
+    return (load?.running ?? 0) + (load?.waiting ?? 0) + this.#sentTo(boot, nowMs).length;
   }
 
   /** When attempts were sent that the node's last load may not include. */

@@ -16,7 +16,7 @@ function peer(
     boot: `${name}1` as InstanceId,
     state: "alive",
     meta: { slots, roles: ["worker"], draining: false },
-    load: running === null ? null : { running },
+    load: running === null ? null : { running, waiting: 0 },
     ...more,
   };
 }
@@ -53,6 +53,12 @@ Deno.test("pick() leaves out nodes that are full, gone, or run nothing (dispatch
   assert.equal(choice.pick([peer("a", 0, { state: "draining" })]), undefined);
   assert.equal(choice.pick([peer("a", 0, { state: "suspect" })]), undefined);
   assert.equal(choice.pick([peer("a", 0, { meta: gateway })]), undefined);
+});
+
+Deno.test("pick() counts the slots of jobs that are about to start (dispatch.PC1)", () => {
+  const { choice } = setup();
+  const peers = [peer("a", 7, { load: { running: 7, waiting: 2 } })];
+  assert.deepEqual([choice.pick(peers)?.node, choice.pick(peers)?.node], ["a", undefined]);
 });
 
 Deno.test("markFull() keeps a node from being chosen for a while (dispatch.PC1)", () => {

@@ -23,6 +23,7 @@ import type { Refusal, RunLimits } from "../actors/limiter/limits.ts";
 import type { Admission, JobsAhead, LimitReached } from "../actors/limiter/local/admission.ts";
 import { patternOver } from "../actors/queue/pauses.ts";
 import { isTenantLane, tenantLane } from "../actors/tenant/lanes.ts";
+import type { Peer } from "../runtime/cluster/peer.ts";
 import { ChurnMap } from "../runtime/memory/churn_map.ts";
 import { hasKey, laneWithoutKey } from "../runtime/snapshot.ts";
 import { TenantTurns } from "./tenant_turns.ts";
@@ -208,6 +209,11 @@ export class Slots {
   /** Slots taken: running attempts, and wake-ups that may become one. */
   get taken(): number {
     return this.#reserved + this.#running;
+  }
+
+  /** What the other nodes are told (dispatch.PC1). */
+  get load(): NonNullable<Peer["load"]> {
+    return { running: this.#running, waiting: this.#reserved };
   }
 
   /** No slot is taken, also none of a remote worker's that this node supervises. */

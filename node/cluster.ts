@@ -9,6 +9,7 @@ import { hasRole, slotsOf } from "../config/roles.ts";
 import type { Config } from "../config/schema.ts";
 import { Cluster } from "../runtime/cluster/cluster_driver.ts";
 import type { InstanceId, NodeName } from "../runtime/ids.ts";
+import type { Load } from "../runtime/membership/messages.ts";
 import type { Store } from "../runtime/store/port.ts";
 import { systemClock } from "../runtime/system/system_clock.ts";
 import type { Log } from "../runtime/telemetry/log.ts";
@@ -27,8 +28,8 @@ export interface NodeClusterOptions {
   readonly log: Log;
   /** Where the node listens, e.g. `http://127.0.0.1:8080`. */
   readonly url: string;
-  /** Number of attempts running here. */
-  readonly running: () => number;
+  /** How busy this node is. */
+  readonly load: () => Load;
   /** Another node asks this one to drain. */
   readonly onDrain: () => void;
   /** Absent: tracing is off. */
@@ -51,7 +52,7 @@ export class NodeCluster {
     keys: CurveKeys | undefined,
     options: NodeClusterOptions,
   ) {
-    const { config, boot, url, running, log } = options;
+    const { config, boot, url, load, log } = options;
     this.#transport = transport;
     const { node } = config;
     this.cluster = new Cluster({
@@ -80,7 +81,7 @@ export class NodeCluster {
       },
       seeds: node.seeds.map(formatEndpoint),
       resolve: addressesOf,
-      load: () => ({ running: running(), waiting: 0 }),
+      load,
       log,
     });
     this.nodes = new Nodes(boot, this.cluster);

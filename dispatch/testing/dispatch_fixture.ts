@@ -33,7 +33,7 @@ export const PEER: Peer = {
   boot: "b1" as InstanceId,
   state: "alive",
   meta: { slots: 1, roles: ["worker"], draining: false },
-  load: { running: 0 },
+  load: { running: 0, waiting: 0 },
 };
 
 export function orderOf(token = KEY.token): AttemptOrder {

@@ -3,6 +3,7 @@
  * @module
  */
 import type { InstanceId, NodeName } from "../ids.ts";
+import type { Load } from "../membership/messages.ts";
 
 /** A node, as known from gossip. */
 export interface Peer {
@@ -14,5 +15,5 @@ export interface Peer {
     readonly roles: readonly string[];
     readonly draining: boolean;
   };
-  readonly load: { readonly running: number } | null;
+  readonly load: Load | null;
 }

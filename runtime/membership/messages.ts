@@ -66,7 +66,7 @@ export interface MemberRecord {
 export interface Load {
   /** Attempts running. */
   readonly running: number;
-  /** Due jobs waiting for a slot. */
+  /** Jobs that have a slot, and wait for a permit or for the commit of their start. */
   readonly waiting: number;
 }
 

@@ -32,7 +32,7 @@ export interface JoiningProcess {
   readonly clock: Clock;
   readonly life: ProcessLife;
   readonly shards: number;
-  readonly slots: Pick<Slots, "total" | "running">;
+  readonly slots: Pick<Slots, "total" | "load">;
   /** Absent: one that no feature takes for new enough. */
   readonly version?: string;
 }
@@ -70,7 +70,7 @@ export class ClusterNode {
       },
       seeds,
       resolve: (host) => Promise.resolve([host]),
-      load: () => ({ running: slots.running, waiting: 0 }),
+      load: () => slots.load,
       log: () => {},
     });
   }

@@ -64,7 +64,7 @@ export class WholeNode {
     const loaded = loadConfig({ args: [], env: {}, readFile });
     if (loaded.kind !== "config") throw new Error("the simulated configuration is invalid");
     const { config } = loaded;
-    const slots = { total: SLOTS, running: 0 };
+    const slots = { total: SLOTS, load: { running: 0, waiting: 0 } };
     const member = this.#member = options.cluster &&
       new ClusterNode(options.cluster, {
         claimant,

@@ -53,6 +53,34 @@ Deno.test("a queue keeps its share while nodes compete for its keys' permits (wa
   }
 });
 
+Deno.test("a queue whose jobs may go to other nodes loses no turns to full ones (dispatch.PC1)", async () => {
+  const queues = [
+    { queue: "free", weight: 4, jobs: 1_000, perKey: UNLIMITED },
+    { queue: "limited", weight: 1, jobs: 400, perKey: { concurrency: 500, rate: null } },
+  ];
+  const starts: string[] = [];
+  const cluster = new WorkerCluster(1, {
+    nodes: 3,
+    loss: 0,
+    slots: 4,
+    limits: queues.map(({ queue, weight, perKey }) => ({ queue, weight, ...UNLIMITED, perKey })),
+    observe: (event) => void (event.kind === "begun" && starts.push(event.key.jobId)),
+  });
+  const { time } = cluster;
+  await time.runUntil(() => time.nowMs >= 8_000);
+  // The slower the store, the more slots are reserved for jobs that don't run yet.
+  cluster.storeFaults.addedDelayMs = 100;
+  for (const { queue, jobs } of queues) {
+    for (let at = 0; at < jobs; at++) {
+      void cluster.submit(`${queue}${at}`, { queue, name: "quick", concurrencyKey: "t" });
+    }
+  }
+  await time.runUntil(() => starts.length >= 700 || time.nowMs > 60_000);
+  const free = starts.slice(200, 700).filter((id) => id.startsWith("free")).length;
+  assert.ok(Math.abs(free - 400) <= 4, `${free} of 500 starts`);
+  assert.deepEqual(cluster.failures, []);
+});
+
 Deno.test("nodes don't pass a queue's and a key's last permits round without using them (limiter.PB6)", async () => {
   const isTight = (seed: number) => {
     const { limits: [limits], jobs } = fleetPlanOf(seed);
