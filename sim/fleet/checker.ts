@@ -67,15 +67,17 @@ export class FleetChecker {
   /** When queues and keys were last at their limits. */
   readonly #limitedMs = new Map<string, number>();
 
-  /** When the last queue to get jobs had its first start. */
-  #allBusyMs = 0;
+  /** By queue: the starts that were chosen since the last queue to get jobs had its first (sim.F6). */
+  readonly #weighed = new Map<string, number>();
+  /** The slots that looked free then. They had their jobs already, of which those that need permits start last. */
+  #chosenBefore = new Map<SeenRunner, number>();
 
   constructor(private readonly options: FleetCheckerOptions) {}
 
   began(job: SeenJob, runner: SeenRunner): void {
     const { plan, time, fail } = this.options;
     this.#checkShares(job, runner);
-    if (!this.#starts.has(job.queue)) this.#allBusyMs = time.nowMs;
+    this.#weigh(job, runner);
     this.waiting.delete(job);
     runner.running.add(job);
     this.#checkPriority(job, runner);
@@ -122,11 +124,24 @@ export class FleetChecker {
     const { plan, nodes, fail } = this.options;
     const shares = [...new Set(plan.jobs.map(queueOf))].map((queue) => ({
       weight: this.#weightOf(queue),
-      starts: this.#starts.get(queue)?.filter((atMs) => atMs > this.#allBusyMs).length ?? 0,
+      starts: this.#weighed.get(queue) ?? 0,
     }));
     const rounds = shares.map(({ weight, starts }) => starts / weight);
     if (Math.max(...rounds) <= Math.min(...rounds) * (1 + WEIGHTS_ERROR) + nodes) return;
     fail("weights", shares.map((one) => `weight ${one.weight}: ${one.starts} starts`).join(", "));
+  }
+
+  /** (sim.F6) */
+  #weigh({ queue }: SeenJob, runner: SeenRunner): void {
+    if (!this.#starts.has(queue)) {
+      this.#weighed.clear();
+      this.#chosenBefore = new Map(
+        this.runners.values().map((one) => [one, one.slots - one.running.size]),
+      );
+    }
+    const left = this.#chosenBefore.get(runner) ?? 0;
+    if (left > 0) this.#chosenBefore.set(runner, left - 1);
+    else this.#weighed.set(queue, (this.#weighed.get(queue) ?? 0) + 1);
   }
 
   /** Of a queue; 1 for a key. */
