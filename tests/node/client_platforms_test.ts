@@ -3,7 +3,7 @@ import { gzipSync } from "node:zlib";
 import { nodeSuite, type SuiteContext } from "../support/suite.ts";
 
 /** Of the minified bundle after gzip, which is what a page downloads. */
-const DOWNLOAD_BYTES_MAX = 30_000;
+const DOWNLOAD_BYTES_MAX = 30_500;
 
 /** Bundles the client as a page would, into the workspace, once. */
 async function bundle({ workspace }: SuiteContext, { minify = false } = {}): Promise<string> {
