@@ -267,6 +267,8 @@ export class Dispatcher implements WakeAdmission {
   };
 
   #run(id: ActorId, effect: RunEffect): void {
+    // It was given back, so its job may start again (dispatch.X4). `wakeEnded` frees its room.
+    if (this.#options.attempts.knows(effect.order.key.token)) return;
     const room = this.#reserved.get(id);
     if (room === undefined) {
       const lost = { ...effect, kind: "confirm", key: effect.order.key } as const;

@@ -128,6 +128,14 @@ Deno.test("an attempt that was given back doesn't run when its order comes late 
   }
 });
 
+Deno.test("nor does it run when this node's own commit is answered late, and its slot is freed (dispatch.X4)", () => {
+  const { perform, run, events, sent, slots } = setup();
+  perform({ kind: "confirm", boot: HERE, key: KEY });
+  run();
+  assert.deepEqual([events, sent.map(({ message }) => message.kind)], [["pump"], ["ended"]]);
+  assert.equal(slots.taken, 0);
+});
+
 Deno.test("an at-most-once attempt whose acknowledged end was not kept is lost, not unbegun (dispatch.X4)", () => {
   const { fromPeer, attempts, answer } = setup({ isInCluster: true });
   const order = { ...orderOf(), exclusive: true };
