@@ -1,5 +1,8 @@
 /** A job runs again from one of its steps: what stays, what is repeated, and what is refused. */
 import assert from "node:assert/strict";
+import { encodeStep } from "../../actors/job/attempt/step_journal.ts";
+import type { ActorId } from "../../runtime/ids.ts";
+import type { Snapshot } from "../../runtime/snapshot.ts";
 import type { HandlerContext } from "../../mod.ts";
 import { rerunNode } from "../support/rerun_node.ts";
 import { fatal } from "../support/workflow_node.ts";
@@ -225,13 +228,19 @@ Deno.test("a flow that is still waiting gets the result of a rerun", async () =>
 });
 
 Deno.test("a name means all its keys and turns, unless one is given", async () => {
-  const { start, rerun, effects, pass } = rerunNode({}, ({ step }) => ({
+  const { world, start, rerun, effects, pass } = rerunNode({}, ({ step }) => ({
     async main(ctx) {
       for (const key of ["a", "b", "c"]) await step(ctx, "send", { key });
       for (let turn = 1; turn <= 3; turn++) await step(ctx, "poll");
     },
   }));
   const job = await start();
+  // Only a job for which 0.10.0 has stored a second turn may repeat a name.
+  const [{ id, shard }] = await world.store.load([job.id as ActorId]) as [Snapshot];
+  const lines = [encodeStep({ name: "poll", result: "0", turn: 2, atMs: world.clock.wallMs() })];
+  await world.store.apply([{ kind: "append", id, shard, epoch: 1, stream: "step", lines }]);
+  await job.retry();
+  await pass("1s");
   await job.retry({ acceptChange: true });
   await pass("1s");
   const polls = ["poll", "poll", "poll"];
