@@ -83,8 +83,8 @@ export function editSchedulePage(page) {
 }
 
 /** @param {string} id */
-function requestOf(id) {
-  return get(`/schedule/${part(id)}/request`);
+async function requestOf(id) {
+  return (await get(`/schedule/${part(id)}/request`)).request;
 }
 
 /**

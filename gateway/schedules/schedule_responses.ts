@@ -132,8 +132,11 @@ export const scheduleResponseSchema = z.strictObject({
 }).meta({ id: "Schedule" });
 
 /** A schedule as the body of a PUT. */
-export const scheduleRequestResponseSchema = z.record(z.string(), z.unknown())
-  .meta({ description: "The fields of a `ScheduleRequest`, without `id`." });
+export const scheduleRequestResponseSchema = z.strictObject({
+  id: z.string(),
+  request: z.record(z.string(), z.unknown())
+    .meta({ description: "The fields of a `ScheduleRequest`, without `id`." }),
+});
 
 /** A page of schedules. */
 export const schedulePageResponseSchema = z.strictObject({

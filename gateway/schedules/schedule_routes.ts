@@ -106,7 +106,8 @@ function requestRoute(reader: ScheduleParser): Route {
     handle: async ({ params: { id } }, { schedules, principal }) => {
       const record = await schedules.get(id);
       if (record === undefined) return missing("schedule", id);
-      return new JsonText(reader.requestText(record.schedule.spec, principal));
+      const request = reader.requestText(record.schedule.spec, principal);
+      return new JsonText(`{"id":${JSON.stringify(id)},"request":${request}}`);
     },
   });
 }

@@ -193,7 +193,7 @@ Deno.test("GET /schedule/{id}/request has only a job's own options, and makes th
     for (const made of [{ job }, { flow: { jobs: [{ job }] } }]) {
       await ask("PUT /schedule/nightly", { body: { cron: BODY.cron, ...made } });
       const before = spec();
-      const body = JSON.parse((await ask("GET /schedule/nightly/request")).text);
+      const body = JSON.parse((await ask("GET /schedule/nightly/request")).text).request;
       assert.deepEqual(body.job ?? body.flow.jobs[0].job, job);
       assert.equal((await ask("PUT /schedule/nightly", { body })).status, 200);
       assert.deepEqual(spec(), before);
@@ -208,7 +208,7 @@ Deno.test("GET /schedule/{id}/request keeps the options of a job that was stored
   const { spec } = schedules.records.get("new")!.schedule;
   const { ownOptions: _, ...job } = spec.job;
   schedules.put("old", { ...spec, job });
-  const body = JSON.parse((await ask("GET /schedule/old/request")).text);
+  const body = JSON.parse((await ask("GET /schedule/old/request")).text).request;
   assert.deepEqual(body.job, { ...BODY.job, priority: 3 });
 });
 

@@ -8494,7 +8494,11 @@ export interface operations {
                 };
                 content: {
                     readonly "application/json": {
-                        readonly [key: string]: unknown;
+                        readonly id: string;
+                        /** @description The fields of a `ScheduleRequest`, without `id`. */
+                        readonly request: {
+                            readonly [key: string]: unknown;
+                        };
                     };
                 };
             };
