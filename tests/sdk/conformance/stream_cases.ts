@@ -25,6 +25,33 @@ const CHUNK_CHARS_MAX = 262_144;
 const FULL_CHARS = 65_536;
 const ENTRIES_MAX = 1_000;
 
+/** Runs the scene's job as a worker of 0.10.0 could, until a step has had two turns. Only such a job may have more. */
+async function repeatNameAsBefore(scene: Scene, name: string): Promise<void> {
+  const worker = {
+    id: scene.name("old"),
+    leaseMs: 60_000,
+    handlers: [{ name: scene.name("script") }],
+  };
+  const work = async (body: object) => {
+    const response = await fetch(`${scene.nodes[0]}/work`, {
+      method: "POST",
+      headers: { authorization: `Bearer ${KEYS.worker}`, "content-type": "application/json" },
+      body: JSON.stringify({ worker, ...body }),
+    });
+    const text = await response.text();
+    assert.ok(response.ok, text);
+    return JSON.parse(text) as { attempts: { token: string }[] };
+  };
+  let token: string | undefined;
+  for (let number = 1; token === undefined; number++) {
+    token = (await work({ poll: { number, free: 1, waitMs: 1_000 } })).attempts[0]?.token;
+  }
+  for (const turn of [1, 2]) {
+    await work({ reports: [{ token, kind: "step", name, turn, result: "null" }] });
+  }
+  await work({ reports: [{ token, kind: "postponed", delayMs: 1 }] });
+}
+
 export const emit = (value: unknown, fields?: object): Action => ({ op: "emit", value, ...fields });
 const hear = (text: string): Action => ({ op: "hear", text });
 
@@ -122,15 +149,20 @@ export const STREAM_CASES: Record<string, (scene: Scene) => Promise<void>> = {
   },
 
   async "stream: steps beside each other, and the turns of a name, are told apart"(scene) {
-    await scene.worker();
     const branches = [
       [{ ...step("write", emit(1), say("1"), hear("3"), emit(4)), key: "kept" }],
       [caught({ ...step("write", hear("1"), emit(2), FAIL), key: "lost" }), say("3")],
     ];
     const again = [step("again", emit(5)), caught(step("again", emit(6), FAIL))];
-    const id = await scene.script([{ op: "settled", branches }, ...again, step("last", emit(7))]);
-    await scene.reach(id, ({ error }) => error?.name === "ReplayMismatchError");
-    await scene.acceptChange(id);
+    const old = [step("old"), step("old")];
+    const id = await scene
+      .script([...old, { op: "settled", branches }, ...again, step("last", emit(7))]);
+    await repeatNameAsBefore(scene, "old");
+    await scene.worker();
+    for (const name of ["old", "again"]) {
+      await scene.reach(id, ({ error }) => error?.message.includes(`"${name}"`) === true);
+      await scene.acceptChange(id);
+    }
     assert.deepEqual(await read(scene, id), [
       ["write [key kept]", 1],
       ["write [key lost]", 2],
