@@ -11,10 +11,13 @@ import (
 // that it reports.
 func reportsOfStopped(t *testing.T, run func(ctx context.Context, stop func())) (stored []string) {
 	node := newFakeNode(t)
-	node.run(assignment{}, func(ctx context.Context) (any, error) {
+	// A busy machine would miss the grace period of testJob.
+	handler := JobType[any, any]{Name: "test"}.Handle(func(ctx context.Context, _ any) (any, error) {
 		run(ctx, func() { must(attemptIn(ctx, "")).stop(ErrShutdown) })
 		return "half", nil
 	})
+	node.attempts <- &assignment{Token: "t", Name: "test", Payload: "null"}
+	node.start(WorkerOptions{Handlers: []Handler{handler}})
 	for {
 		switch report := receive(t, node.reports); report.Kind {
 		case "step":
