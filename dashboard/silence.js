@@ -20,14 +20,19 @@ export async function fetchUntilSilent(address, init) {
   /** @type {number | undefined} */
   let timer;
   const stop = () => clearTimeout(timer);
-  const wait = () => {
+  const wait = (ms = limitMs) => {
     stop();
-    timer = setTimeout(() => silent.abort(new DOMException("Silence", "TimeoutError")), limitMs);
+    timer = setTimeout(() => silent.abort(new DOMException("Silence", "TimeoutError")), ms);
   };
   wait();
   const signal = AbortSignal.any(init.signal ? [init.signal, silent.signal] : [silent.signal]);
   const response = await fetch(address, { ...init, signal }).finally(stop);
   if (response.body === null || response.status === 204) return response;
+  // Chromium shows a request as failed if its body is piped. So JSON has one limit for all of it.
+  if (response.headers.get("content-type")?.match(/[/+]json\b/)) {
+    wait(SENDING_MS);
+    return response;
+  }
   wait();
   const heard = new TransformStream({
     transform: (chunk, next) => (wait(), next.enqueue(chunk)),
