@@ -8,14 +8,22 @@ import { type Action, FAIL, KEYS, outcomes, say, type Scene, UNTIL_STOPPED } fro
 
 const HOUR_MS = 3_600_000;
 
+/** Other cases' workers are listed too, and some of them serve every queue. */
+interface Listed {
+  readonly queues: readonly string[] | null;
+  readonly concurrency: number;
+}
+
 /** Waits until the worker of the scene's queue is listed with this concurrency. */
 function declares(scene: Scene, concurrency: number) {
   return until(async () => {
-    const { workers } = await scene.api<{ workers: { queues: string[]; concurrency: number }[] }>(
+    const { workers } = await scene.api<{ workers: Listed[] }>(
       "GET",
       "/workers",
     );
-    return workers.some((one) => one.queues[0] === scene.queue && one.concurrency === concurrency);
+    return workers.some((one) =>
+      one.queues?.[0] === scene.queue && one.concurrency === concurrency
+    );
   }, () => `a worker with the concurrency ${concurrency}`);
 }
 
