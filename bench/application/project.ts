@@ -41,12 +41,12 @@ export const RESTATE_VERSION = "1.8.1";
 
 /** The peers' packages. */
 export const PEERS = {
-  "@agendajs/mongo-backend": "4.0.3",
+  "@agendajs/mongo-backend": "4.0.6",
   "@dbos-inc/dbos-sdk": "5.3.0",
   "@restatedev/restate-sdk": "1.18.4",
   "@restatedev/restate-sdk-clients": "1.18.4",
   [RESTATE_SERVER]: RESTATE_VERSION,
-  "agenda": "6.2.6",
+  "agenda": "6.2.9",
   "bee-queue": "2.0.0",
   "bullmq": "6.9.14",
   "graphile-worker": "0.18.1",
