@@ -131,7 +131,8 @@ function isPage(
   { status }: Response,
   text: string,
 ): boolean | undefined {
-  if (status === 204 && method === "DELETE" || path === "/metrics") return false;
+  if (status === 204 && method === "DELETE") return false;
+  if (path === "/metrics") return !text.includes("# TYPE orrery_");
   try {
     return !isNodeAnswer(path, status === 204 ? null : JSON.parse(text));
   } catch {

@@ -81,6 +81,14 @@ Deno.test("execute() tells what may work later from what will not", async () => 
   assert.match(stranger.err, /not an Orrery node/);
 });
 
+Deno.test("execute() takes no notice of maintenance for a change, or for metrics", async () => {
+  for (const command of ["calendar delete de", "webhook pause a", "drain b", "metrics"]) {
+    const notice = answering(() => Response.json({ maintenance: true }));
+    const { code, out } = await run([...command.split(" "), "--json"], notice);
+    assert.deepEqual([command, code, out.includes("maintenance")], [command, 3, false]);
+  }
+});
+
 Deno.test("execute() shows the key to the node and to nobody else", async () => {
   const refusing = answering(() => problem(401));
   const parts = { ...refusing, files: { "k.txt": "orrery_secret\n" } };

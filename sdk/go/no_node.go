@@ -17,16 +17,32 @@ func noNodeError(status int) error {
 
 // answerMembers is by the first word of a route, in the singular: each of its answers has one of these members.
 var answerMembers = map[string]string{
-	"job":      "id jobs outcomes states matched lines steps entries running",
-	"flow":     "id flows parents",
-	"schedule": "id schedules next occurrences jobId",
-	"queue":    "paused pauses all",
-	"failure":  "id failures",
-	"alert":    "id name alerts rules channels raised jobId",
-	"key":      "keys scopes",
-	"handler":  "handlers pauses",
-	"worker":   "workers pauses",
-	"tenant":   "limitsFrom pauses",
+	"job":        "id jobs outcomes states matched lines steps entries running",
+	"flow":       "id flows parents",
+	"schedule":   "id schedules next occurrences jobId",
+	"queue":      "paused pauses all",
+	"failure":    "id failures",
+	"alert":      "id name alerts rules channels raised jobId",
+	"key":        "keys scopes",
+	"handler":    "handlers pauses",
+	"worker":     "workers pauses",
+	"tenant":     "limitsFrom pauses",
+	"pause":      "pauses",
+	"calendar":   "calendars dates",
+	"webhook":    "id webhooks delivered",
+	"history":    "points",
+	"backlog":    "queues",
+	"file":       "columns dates",
+	"cluster":    "id shards",
+	"limit":      "valueBytesMax",
+	"replay":     "attempts verdict",
+	"connection": "connections",
+	"unreadable": "",
+	"me":         "scopes",
+	"sign":       "next",
+	"graphql":    "data errors",
+	"dashboard":  "traceUrl",
+	"openapi":    "openapi",
 }
 
 // isPage tells whether a success isn't a node's, as a maintenance page in HTML or JSON.
@@ -35,8 +51,10 @@ func isPage(req request, status int, body []byte) bool {
 	if req.isUnread || status >= http.StatusMultipleChoices || isEmpty && req.method == http.MethodDelete {
 		return false
 	}
-	route, _, _ := strings.Cut(strings.TrimPrefix(req.path, "/"), "?")
-	word, _, _ := strings.Cut(route, "/")
+	word := strings.TrimPrefix(req.path, "/")
+	if end := strings.IndexAny(word, "/?.-"); end >= 0 {
+		word = word[:end]
+	}
 	if members, ok := answerMembers[strings.TrimSuffix(word, "s")]; ok {
 		return !hasMember(body, strings.Fields(members))
 	}

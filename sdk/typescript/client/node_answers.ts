@@ -2,7 +2,8 @@
  * NodeAnswers: tells a node's success from the JSON of another server, such as a notice of maintenance.
  *
  * Intuition: a header wouldn't do, because proxies may drop it and the previous release has none. But each answer has
- * members that its route requires. Python's and Go's libraries have the same table.
+ * members that its route requires. Python's and Go's libraries have the same table. A route that it lacks may be one
+ * of a later release, so any JSON passes there.
  * @module
  */
 
@@ -18,6 +19,22 @@ export const MEMBERS: Readonly<Record<string, string>> = {
   handler: "handlers pauses",
   worker: "workers pauses",
   tenant: "limitsFrom pauses",
+  pause: "pauses",
+  calendar: "calendars dates",
+  webhook: "id webhooks delivered",
+  history: "points",
+  backlog: "queues",
+  file: "columns dates",
+  cluster: "id shards",
+  limit: "valueBytesMax",
+  replay: "attempts verdict",
+  connection: "connections",
+  unreadable: "",
+  me: "scopes",
+  sign: "next",
+  graphql: "data errors",
+  dashboard: "traceUrl",
+  openapi: "openapi",
 };
 
 /** Tells whether a node may have answered a request for `path` with that JSON. */
