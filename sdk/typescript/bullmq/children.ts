@@ -13,6 +13,7 @@ import type {
 } from "./flow_options.ts";
 import { optionsIn } from "./job_fields.ts";
 import { Link } from "./link.ts";
+import { mapSome } from "./map_some.ts";
 import { shownIdOf } from "./names.ts";
 import type { JobsOptions, ParentKeys, ParentOptions } from "./options.ts";
 import { unless } from "./unless.ts";
@@ -23,7 +24,6 @@ export const KINDS: readonly DependencyKind[] = ["processed", "unprocessed", "ig
 const PAGE_DEFAULT = 20;
 /** Redis returns a small collection whole, whatever the count, and programs rely on that. */
 const UNPAGED = { keys: 128, chars: 64 };
-const REQUESTS_AT_ONCE = 16;
 const PAUSE_MS = { first: 4, max: 250 };
 const PARENT_FOLLOWS_MS = 2_000;
 
@@ -297,15 +297,4 @@ export async function settled(isDone: () => Promise<boolean>): Promise<void> {
 export function briefly(isDone: () => Promise<boolean>): Promise<void> {
   const untilMs = Date.now() + PARENT_FOLLOWS_MS;
   return settled(async () => await isDone() || Date.now() > untilMs);
-}
-
-export async function mapSome<Item, Result>(
-  items: readonly Item[],
-  map: (item: Item) => Promise<Result>,
-): Promise<Result[]> {
-  const results: Result[] = [];
-  for (let at = 0; at < items.length; at += REQUESTS_AT_ONCE) {
-    results.push(...await Promise.all(items.slice(at, at + REQUESTS_AT_ONCE).map(map)));
-  }
-  return results;
 }

@@ -4,11 +4,12 @@
  */
 import { createClient } from "../client.ts";
 import { reachOfAdding } from "./call_order.ts";
-import { childrenOf, KINDS, mapSome, only, pageOf, partsOf, placeOf } from "./children.ts";
+import { childrenOf, KINDS, only, pageOf, partsOf, placeOf } from "./children.ts";
 import type { FlowJob, FlowOpts, NodeOpts } from "./flow_options.ts";
 import { newId, submitTrees } from "./flow_submission.ts";
 import { Job, jobOf } from "./job.ts";
 import { addressOf } from "./link.ts";
+import { mapSome } from "./map_some.ts";
 import type { QueueBaseOptions } from "./options.ts";
 import { Connected, QueueBase } from "./queue_base.ts";
 import { warnOfMissingDefaults } from "./queue_defaults.ts";

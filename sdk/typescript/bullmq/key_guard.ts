@@ -7,7 +7,6 @@
  */
 import { Buffer } from "node:buffer";
 import { reachOfJob } from "./call_order.ts";
-import { mapSome } from "./children.ts";
 import { NotSupportedError } from "./differences.ts";
 import { answerTo } from "./key_answers.ts";
 import {
@@ -22,6 +21,7 @@ import {
   regExpOf,
 } from "./keys.ts";
 import { Link } from "./link.ts";
+import { mapSome } from "./map_some.ts";
 import { PREFIX_DEFAULT, shownIdOf } from "./names.ts";
 import { nextRun } from "./next_runs.ts";
 import type { RedisOptions } from "./options.ts";

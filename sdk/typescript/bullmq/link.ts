@@ -207,11 +207,12 @@ export class Link {
   async *pages(
     filter: Filter,
     limit: number = PAGE_JOBS,
+    client: Client<AnyHandlers> = this.client,
   ): AsyncGenerator<readonly StoredJob[], void> {
     await this.checkDatabase();
     let cursor: string | undefined;
     do {
-      const page = await this.client.jobs({
+      const page = await client.jobs({
         ...filter,
         queue: this.queue,
         limit,
@@ -240,12 +241,12 @@ export class Link {
   }
 
   /** The schedules that stand for its schedulers and repeatable jobs. */
-  async schedules(): Promise<Schedule[]> {
+  async schedules(client: Client<AnyHandlers> = this.client): Promise<Schedule[]> {
     await this.checkDatabase();
     const all: Schedule[] = [];
     let cursor: string | undefined;
     do {
-      const page = await this.client.schedules.list({
+      const page = await client.schedules.list({
         queue: this.queue,
         cursor,
         limit: PAGE_JOBS,

@@ -13,10 +13,11 @@ import {
   type Schedule,
   type ScheduleRequest,
 } from "../client.ts";
-import { mapSome } from "./children.ts";
 import { originOf } from "./job_fields.ts";
 import { isUnanswered, type Link } from "./link.ts";
+import { mapSome } from "./map_some.ts";
 import { fireIdOf, runOf, shownIdOf, storedIdOf } from "./names.ts";
+import { settingsOf } from "./schedule_settings.ts";
 import { nextMsOf, read, schedulerJsonOf, unstartedRun } from "./schedulers.ts";
 import { submit } from "./submission.ts";
 import { unless } from "./unless.ts";
@@ -25,20 +26,6 @@ import { unless } from "./unless.ts";
 const PROMOTION_MS_MAX = 60_000;
 /** How often a wait for a next run looks whether it is due, promoted or gone. */
 const [LOOK_MS_MIN, LOOK_MS_MAX] = [100, 1_000];
-
-/** What a schedule shows of its request, beside its times. */
-const SETTINGS = [
-  ...["reading", "cron", "dialect", "every", "rrule", "timezone", "daily", "dst", "exclude"],
-  ...[
-    "jitter",
-    "overlap",
-    "misfire",
-    "succeedBy",
-    "pauseAfterFailures",
-    "alertAfterFailures",
-    "job",
-  ],
-] as const;
 
 /** With `isRough`, a waiting run isn't read, but taken for one that has never started. */
 export async function nextRuns(link: Link, isRough: boolean = false): Promise<StoredJob[]> {
@@ -108,7 +95,7 @@ async function scheduleBefore(link: Link, id: string | undefined): Promise<Sched
 async function skipNext(link: Link, schedule: Schedule): Promise<Schedule> {
   const { id, nextAt, every = 1, endAt, count, fired } = schedule;
   const request: ScheduleRequest = {
-    ...Object.fromEntries(SETTINGS.map((name) => [name, Reflect.get(schedule, name)])),
+    ...settingsOf(schedule),
     startAt: new Date(Date.parse(nextAt!) + every),
   };
   const isLast = count === fired + 1 ||

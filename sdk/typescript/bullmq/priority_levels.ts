@@ -3,7 +3,8 @@
  *
  * Intuition: BullMQ has two million priorities, and a queue uses a few. A new one gets a level between those of its
  * neighbours, for good, so a process can remember it. Processes agree on the table through jobs that do nothing: a node
- * gives the id of each version to only one submitter.
+ * gives the id of each version to only one submitter. Jobs may wait that got their levels without the table. A new version
+ * has their priorities too, and is marked until they are moved: whoever reads the mark moves them before it adds a job.
  *
  * Known limit: 1 to 9 must fit in any order of their first use, so 9 gets the last level, and leaves none for 10. To move
  * it, every process would have to ask before each job, and all waiting jobs and schedules be rewritten at one stroke.
@@ -12,12 +13,12 @@
  * @module
  */
 import { readVariable } from "../../../runtime/environment_driver.ts";
-import type { AnyHandlers, Client } from "../client.ts";
 import { idOf } from "../foreign.ts";
 import { NotSupportedError } from "./differences.ts";
 import { assertValues } from "./hidden_values.ts";
 import { BULLMQ_PRIORITY_MAX, FOR_EVER_MS, PRIORITY_FIRST, priorityIn } from "./job_fields.ts";
 import { storedIdOf } from "./names.ts";
+import { moveAll, type Stored, storedIn, type Target } from "./stored_priorities.ts";
 import { unless } from "./unless.ts";
 
 const VARIABLE = "ORRERY_BULLMQ_PRIORITIES";
@@ -26,20 +27,21 @@ const LEVELS = PRIORITY_FIRST;
 const COMMON_MAX = 5;
 const BEYOND = BULLMQ_PRIORITY_MAX + 1;
 const RETENTION = { completed: FOR_EVER_MS, failed: FOR_EVER_MS } as const;
+/** The tag of a version that some waiting jobs may not follow yet. */
+const MOVING = "moving";
 
 /** Levels by priority. Level 1 runs first. */
 type Table = Readonly<Record<number, number>>;
+
+interface Version {
+  readonly table: Table;
+  readonly isMoving: boolean;
+}
 
 /** The fields of a job, whose tags have BullMQ's priority. */
 export interface Prioritized {
   readonly priority?: number | undefined;
   readonly tags?: readonly string[] | undefined;
-}
-
-/** A queue, and the client to ask with. */
-interface Target {
-  readonly queue: string;
-  readonly patientClient: Client<AnyHandlers>;
 }
 
 const byPlace = new Map<string, PriorityLevels>();
@@ -84,29 +86,64 @@ export class PriorityLevels {
     return true;
   }
 
-  /** Reads the table, and stores its next version if it lacks a priority. Another process may do that first. */
-  async #extend({ patientClient: client, queue: own }: Target, jobs: readonly Prioritized[]) {
-    const queue = idOf(`${own}.bullmq-priorities`);
-    let [table, id]: [Table, string] = [{}, ""];
+  /** Reads the table, and stores its next version if it is marked or lacks a priority. Another process may do that first. */
+  async #extend(link: Target, jobs: readonly Prioritized[]): Promise<void> {
+    const client = link.patientClient;
+    const queue = idOf(`${link.queue}.bullmq-priorities`);
+    let [last, id]: [Version, string] = [{ table: {}, isMoving: false }, ""];
     for (let version = 1;; version++) {
       id = storedIdOf(queue, String(version));
       const record = await unless(404, client.job(id).get());
       if (record === undefined) break;
       assertValues(record);
-      table = record.payload as Table;
+      last = { table: record.payload as Table, isMoving: record.tags.includes(MOVING) };
     }
-    this.#table = table;
-    const missing = new Set(jobs.map(priorityOf).filter((one) => one !== 0 && !(one in table)));
-    if (missing.size === 0) return;
-    const next = withLevels(table, [...missing]);
-    if (next === undefined) {
-      const all = ascending([...Object.keys(table).map(Number), ...missing]);
-      const list = all.length > 2 * LEVELS ? `${all.length} priorities` : `the priorities ${all}`;
-      throw new NotSupportedError("priority", `${list} in the queue ${own} without a setting`);
+    let next: Version = { table: last.table, isMoving: false };
+    if (last.isMoving) await moveAll(link, last.table);
+    else {
+      this.#table = last.table;
+      const priorities = jobs.map(priorityOf);
+      if (priorities.every((one) => one === 0 || one in last.table)) return;
+      next = await versionWith(link, last.table, priorities);
     }
-    const options = { id, queue, retention: RETENTION };
-    if (await unless(409, client.submit("noop", next, options))) this.#table = next;
+    const options = { id, queue, retention: RETENTION, tags: next.isMoving ? [MOVING] : [] };
+    const isStored = await unless(409, client.submit("noop", next.table, options));
+    if (isStored && !next.isMoving) this.#table = next.table;
   }
+}
+
+/** Adds these priorities, and those of the jobs that wait. Throws if they don't fit. */
+async function versionWith(
+  link: Target,
+  before: Table,
+  added: readonly number[],
+): Promise<Version> {
+  const priorities = new Set(added);
+  const fitted = () => tableWith(before, priorities, link.queue);
+  const table = fitted();
+  // Up to 9, the table has the levels that jobs get without it.
+  if (Object.keys(table).every((one) => Number(one) <= LEVELS)) return { table, isMoving: false };
+  const places = new Map<string, Stored>();
+  for await (const page of storedIn(link)) {
+    for (const one of page) {
+      priorities.add(one.priority);
+      places.set(`${one.priority} ${one.level}`, one);
+    }
+    // They can't fit, even if one is 0.
+    if (priorities.size > LEVELS + 1) break;
+  }
+  const all = fitted();
+  const isMoving = [...places.values()].some(({ priority, level }) => all[priority] !== level);
+  return { table: all, isMoving };
+}
+
+function tableWith(before: Table, priorities: ReadonlySet<number>, queue: string): Table {
+  const missing = [...priorities].filter((one) => one !== 0 && !(one in before));
+  const table = withLevels(before, missing);
+  if (table !== undefined) return table;
+  const all = ascending([...Object.keys(before).map(Number), ...missing]);
+  const list = all.length > 2 * LEVELS ? `${all.length} priorities` : `the priorities ${all}`;
+  throw new NotSupportedError("priority", `${list} in the queue ${queue} without a setting`);
 }
 
 /** Spreads new priorities evenly over the free levels between their neighbours. Undefined if there are too few. */

@@ -9,7 +9,7 @@ import { VERSION } from "../../../runtime/version.ts";
 import type { Job as StoredJob } from "../client.ts";
 import type { Unchecked } from "../client/handler_types.ts";
 import { reachOfJob } from "./call_order.ts";
-import { childrenOf, mapSome, only, partsOf, placeOf } from "./children.ts";
+import { childrenOf, only, partsOf, placeOf } from "./children.ts";
 import { rateLimitTtl } from "./cooldown.ts";
 import { NotSupportedError, warnOnce } from "./differences.ts";
 import { Job, jobOf, stateOf } from "./job.ts";
@@ -23,6 +23,7 @@ import {
 import { readLog } from "./job_log.ts";
 import { globalLimit } from "./limiter.ts";
 import { type Filter, isKept, PAGE_JOBS } from "./link.ts";
+import { mapSome } from "./map_some.ts";
 import { metricsOf, prometheusTextOf, workersOf } from "./monitoring.ts";
 import { shownIdOf } from "./names.ts";
 import { nextRuns } from "./next_runs.ts";

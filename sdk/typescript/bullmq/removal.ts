@@ -8,9 +8,9 @@
  * @module
  */
 import type { ActionCounts, Job as StoredJob, JobCommand, JobFilter } from "../client.ts";
-import { mapSome } from "./children.ts";
 import { originOf } from "./job_fields.ts";
 import { type Filter, isUnanswered, type Link, TRIES_MAX } from "./link.ts";
+import { mapSome } from "./map_some.ts";
 import { isCut, shownIdOf } from "./names.ts";
 import { unless } from "./unless.ts";
 

@@ -6,10 +6,10 @@
  * workers, the jobs are listed.
  * @module
  */
-import { mapSome } from "./children.ts";
 import { holdsParent } from "./flow_submission.ts";
 import { keepOf } from "./job_fields.ts";
 import { isKept, type Link } from "./link.ts";
+import { mapSome } from "./map_some.ts";
 import type { FinishedStatus, KeepJobs, WorkerOptions } from "./options.ts";
 import { applySilently, BATCH_JOBS, choose, removeFinished } from "./removal.ts";
 import { unless } from "./unless.ts";
