@@ -155,8 +155,8 @@ export function testedClass(step: string): ReplayMismatchError {
   return new ReplayMismatchError(
     `the handler has tested the class of the stored error of ${titleOf({ kind: "step", name })}, ` +
       "as `instanceof` does. A replay throws a copy that is only an `Error`, so it may take " +
-      "another way than this job did before the upgrade. Test `error.name` instead. If the code " +
-      `only tests for \`Error\`, or hands the error to a logger, accept the change. See ${PAGE}`,
+      "another way than this job did before the upgrade. Test `error.name` instead. If the job " +
+      `may go on as though the error were not of that class, accept the change. See ${PAGE}`,
     `class:${name}`,
   );
 }

@@ -37,7 +37,7 @@ export interface CopyOptions {
   readonly warn: Warn;
   /** As in `StoredWaits`. */
   readonly isLoose: boolean;
-  /** The handler tests the copy's class, and may rely on the answer of 0.10.0. */
+  /** The handler tests the copy for one of the error's classes, and may rely on the answer of 0.10.0. */
   readonly onClassTested: () => void;
 }
 
@@ -103,8 +103,9 @@ export function copyOf(
     );
   } else if (typeof classes === "string") {
     const isOld = !classes.endsWith(LAST_CLASS);
-    classesByCopy.set(copy, classes.split(" ").slice(0, isOld ? undefined : -1));
-    if (isOld || isLoose) watchClass(copy, onClassTested, errorOf({ ...report, details }));
+    const names = classes.split(" ").slice(0, isOld ? undefined : -1);
+    classesByCopy.set(copy, names);
+    if (isOld || isLoose) watchClass(copy, names, onClassTested);
   }
   return copy;
 }

@@ -295,17 +295,31 @@ Deno.test("so does an error that such a job stores after the upgrade, before a s
   assert.deepEqual(ways, []);
 });
 
-Deno.test("a test for Error needs one accepted change, and logging or rethrowing the error none", async () => {
-  const history = [[DECLINED, GO], "go"];
-  const { job, held, accept, completed } = await upgraded(history, async (ctx) => {
-    const text = await pay(ctx).catch((error) => error instanceof Error && error.message);
+Deno.test("the change can be accepted, as for a handler that was strict", async () => {
+  const { job, held, accept, completed } = await upgraded([[DECLINED, GO], "go"], async (ctx) => {
+    const isDeclined = await pay(ctx).catch((error) => error instanceof Declined);
     await ctx.waitFor("go");
-    return text;
+    return isDeclined;
   });
   await held(/instanceof/, "class:pay");
   await accept();
   await completed();
-  assert.equal((await job.get()).result, "no");
+  assert.equal((await job.get()).result, false);
+});
+
+Deno.test("a test that every handler got the same answer to holds no job, nor does logging or rethrowing", async () => {
+  const history = [[DECLINED, GO], "go"];
+  const { after } = await upgraded(history, async (ctx) => {
+    const error: unknown = await pay(ctx).catch((error) => error);
+    // The console of Node.js tests for `Object`, and most loggers for `Error`.
+    const answers = [Error, Object, TypeError, class Late extends Error {}, Promise]
+      .map((one) => error instanceof one);
+    await ctx.waitFor("go");
+    return [...answers, new Declined() instanceof Declined, new Error() instanceof Declined];
+  });
+  const ended = await after("1ms");
+  assert.equal(ended.error, null);
+  assert.deepEqual(ended.result, [true, true, false, false, false, true, false]);
 
   const other = await upgraded(history, async (ctx) => {
     const error = await pay(ctx).catch((error) => error);
