@@ -425,6 +425,10 @@ type JobOrder =
     readonly spec: JobSpec;
     /** The unique key that the job must have: an id of the user's own may have gone to another job. */
     readonly ifKey?: string;
+    /** That of the place which the submission has reserved in its ordered key (order.T12). */
+    readonly ticket?: string;
+    /** Nothing has joined that key between the job and the submission. */
+    readonly isLast?: true;
   };
 
 /** The terms of a `retry`. */

@@ -81,6 +81,8 @@ export type OrderedKeyMessage =
     readonly place: Place;
     readonly passed: number;
     readonly isTaken: boolean;
+    /** The place is a reservation that its job hasn't taken, and this job may have it instead (order.T12). */
+    readonly heir?: ActorId | undefined;
     /** The job is a list that yields. With the `joins` of the call: nothing waits for it. */
     readonly yields?: { readonly joins: number | undefined } | undefined;
   }
@@ -205,10 +207,13 @@ function receive(
 /** The answer of the first job. */
 function called(
   key: OrderedKeyState,
-  { isTaken, yields }: Extract<OrderedKeyMessage, { readonly kind: "called" }>,
+  { place, isTaken, heir, yields }: Extract<OrderedKeyMessage, { readonly kind: "called" }>,
   context: ReducerContext,
 ): KeyStep {
-  if (!isTaken) return withTask(withoutFirst(key), context);
+  if (!isTaken) {
+    const rest = withoutFirst(key);
+    return withTask(heir ? { ...rest, front: [[heir, place[1]], ...rest.front] } : rest, context);
+  }
   // Whether anything waits for it is read only once the key counts its joins, so that none is missed.
   if (yields && key.joins === undefined) {
     return withTask({ ...key, isTaken: false, joins: 0 }, context, { isLast: true });

@@ -19,6 +19,7 @@ import type { MessageOutcome } from "../../runtime/actor/envelope.ts";
 import { ORDERED_KEY_KIND, type OrderedKeyMessage, type OrderedKeyTask } from "./behaviour.ts";
 import { followsHeldJob, readDeadlocked } from "./deadlock_driver.ts";
 import type { OutboxMessage } from "../outbox/outbox.ts";
+import { readHeir } from "./heir_driver.ts";
 import { entryId, leavingTicket } from "./ids.ts";
 import { ORDER_OUTBOX } from "./outbox.ts";
 import { decodePage, PAGE_KIND } from "./page.ts";
@@ -127,6 +128,11 @@ export class OrderDriver implements JobSubscriber {
       const reply = got.kind === "handled" ? got.reply as JobReply : undefined;
       const isTaken = reply?.kind === "done";
       const answer = () => this.#tellKey(key, { kind: "called", place, passed, isTaken });
+      if (!isTaken && place[2] !== undefined) {
+        return void readHeir(this.system, place)
+          .then((heir) => this.#tellKey(key, { kind: "called", place, passed, isTaken, heir }))
+          .catch(reportIfBug);
+      }
       if (isTaken && reply.yields && !terms.isAwaited) return this.#callIfAwaited(call, key);
       if (isTaken && reply.isFollower && !callsAgain && !terms.isTooSoon) {
         // (order.T8)

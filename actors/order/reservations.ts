@@ -3,7 +3,7 @@
  *
  * Intuition: the commit that creates a relay also reserves the place of its job, among those of the attempt's plain jobs.
  * The key calls that place when the relay has ended. If the id or unique key was taken, or the item has joined an open
- * list, no job has the place's ticket, and the key goes on.
+ * list, no job has the place's ticket, and the key goes on. A job that the relay has replaced gets it (heir_driver.ts).
  *
  * Invariants: order.RV1. The jobs and items that a job submits for one ordered key take their places in the order of the
  * calls. order.RV2. A relay begins its work when its commit's places are in their keys. order.RV3. Its job also joins

@@ -1,5 +1,5 @@
 /**
- * Standing: finds out whether anything has joined an ordered key after a certain list.
+ * Standing: finds out whether anything has joined an ordered key after a certain list, or a job that is to be replaced.
  *
  * Intuition: a job may join twice, so the key's last place doesn't tell. It takes the job's first place, and a mark from
  * before that place says in which pages it can be.
@@ -13,6 +13,7 @@ import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { ifReadable } from "../../runtime/unreadable.ts";
 import { decodeJob, isOver, JOB_KIND } from "../job/codec.ts";
 import { decodeOrderedKey, type OrderedKeyState } from "./behaviour.ts";
+import { readHeir } from "./heir_driver.ts";
 import { pageId } from "./ids.ts";
 import { decodePage, isSamePlace, type PageMark, type Place, type Reservation } from "./page.ts";
 
@@ -55,15 +56,17 @@ export async function readPageMark(
 /** (order.ST1) `since` is the key's mark from before the list's place. Rejects with `Fault`. */
 export async function readStanding(
   system: System,
-  { key, jobId, since, reserved }: {
+  { key, jobId, ticket, since, reserved }: {
     readonly key: ActorId;
     readonly jobId: ActorId;
     readonly since: PageMark | undefined;
+    /** That of its present place, if it may have had others. */
+    readonly ticket?: string;
     /** That of the item which is to join the list; absent: the item comes last. */
     readonly reserved?: Reserved | undefined;
   },
 ): Promise<Standing> {
-  const stretch = await readStretch(system, { key, jobId, since });
+  const stretch = await readStretch(system, { key, jobId, ticket, since });
   if (typeof stretch === "string") return { kind: stretch };
   const { state, state: { series, firstPage }, from, parts, at, isWhole } = stretch;
   const places = parts.flat();
@@ -108,8 +111,9 @@ interface Stretch {
 
 async function readStretch(
   system: System,
-  { key, jobId, since }: {
+  { key, jobId, ticket, since }: {
     readonly key: ActorId;
+    readonly ticket?: string | undefined;
     readonly jobId: ActorId;
     readonly since: PageMark | undefined;
   },
@@ -128,8 +132,10 @@ async function readStretch(
   if (pages.includes(undefined)) return "followed";
   const isWhole = to === nextPage;
   const parts = [front, ...pages as (readonly Place[])[], isWhole ? back : []];
-  const at = parts.flat()
-    .findIndex((one) => merged ? isSamePlace(one, merged.place) : one[0] === jobId);
+  // A replaced job may have the ticket of a reservation that names another (order.T12).
+  const isOwn = ([id, its, relay]: Place) =>
+    ticket === undefined ? id === jobId : its === ticket && (id === jobId || relay !== undefined);
+  const at = parts.flat().findIndex((one) => merged ? isSamePlace(one, merged.place) : isOwn(one));
   if (at < 0) return isWhole && !merged ? "absent" : "followed";
   return { state, parts, from, isWhole, at };
 }
@@ -154,9 +160,13 @@ async function firstCounting(
   const relays = ids.length === 0 ? [] : await system.readAll(ids);
   const open = ids.find((_, at) => !isOver(relays[at]));
   const before = open ? places.slice(0, places.findIndex(([, , relay]) => relay === open)) : places;
-  const found = before.length === 0 ? [] : await system.readAll(before.map(([id]) => id));
+  const heirs = await Promise.all(before.map((place) => readHeir(system, place)));
+  const claims = before.flatMap((place, at): Place[] =>
+    heirs[at] ? [place, [heirs[at], place[1]]] : [place]
+  );
+  const found = claims.length === 0 ? [] : await system.readAll(claims.map(([id]) => id));
   const hasJob = found.some((one, at) =>
-    one?.kind === JOB_KIND && ifReadable(() => decodeJob(one))?.turn?.ticket === before[at]![1]
+    one?.kind === JOB_KIND && ifReadable(() => decodeJob(one))?.turn?.ticket === claims[at]![1]
   );
   return hasJob ? "job" : open && "relay";
 }

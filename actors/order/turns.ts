@@ -22,7 +22,9 @@
  * inherited its key takes its place at once, because its items keep the order of their calls. But it is due as soon as a
  * job waits for it. order.T10. A job that ends without a place takes one for its undos. order.T11. A job that is older than
  * the setting has a ticket that follows from it and its key, so a node can give it a place without asking it
- * (node/older_jobs.ts).
+ * (node/older_jobs.ts). order.T12. A job that is replaced takes the place of the submission that replaces it: the last one,
+ * or the one that its relay has reserved (heir_driver.ts). Otherwise that submission would overtake earlier ones. If
+ * there are none, it keeps its place, or steady replacements would never let it start.
  * @module
  */
 import { isBlockedBy } from "../job/blockers.ts";
@@ -304,7 +306,11 @@ function withPlace(asked: JobStep, change: JobChange, terms: TurnTerms): JobStep
     isTooEarlyForPlace(after, context.nowMs);
   const from = orderedKeyOf(job.spec);
   const to = orderedKeyOf(after.spec);
-  const hasMoved = to.queue !== from.queue || to.concurrencyKey !== from.concurrencyKey;
+  const reserved = message.kind === "supersede" ? message.ticket : undefined;
+  const isReplaced = message.kind === "supersede" && job.turn !== undefined && !after.turn &&
+    !message.isLast && job.turn.ticket !== reserved && needsTurn(after, terms); // (order.T12)
+  const hasMoved = isReplaced || to.queue !== from.queue ||
+    to.concurrencyKey !== from.concurrencyKey;
   const hadToWait = !mayHavePlace(job) ||
     joinsWhenDue(job) && (job.turn ?? after.turn) === undefined;
   const beginsUndos = job.finishedAtMs === null && job.turn === undefined && isUndoing(after); // (order.T10)
@@ -313,10 +319,10 @@ function withPlace(asked: JobStep, change: JobChange, terms: TurnTerms): JobStep
   if (joins || (job.turn !== undefined && (isOver || hasMoved))) {
     const afterMs = message.kind === "release" && message.tellsKey ? JOIN_ANYWAY_AFTER_MS : 0;
     const isOlder = beginsUndos && isOlderThanOrder(job);
-    return withMoment(moved(step, { job, joins, isOlder, afterMs, context }), context);
+    return withMoment(moved(step, { job, joins, isOlder, reserved, afterMs, context }), context);
   }
   if (isOver && !mayHavePlace(job)) return withMoment(step, context);
-  // A job that gets another spec is made anew, and keeps its place (order.T2).
+  // A job that gets another spec is made anew, and may have kept its place (order.T2).
   return job.turn && !after.turn ? withTurn(step, job.turn) : step;
 }
 
@@ -391,11 +397,13 @@ export function withOrderedJobs<State extends CreatesJobs, Message, Reply, Effec
 /** `step`, in which `job` gives up the place it had and, if it `joins`, takes the last one of its key (order.T3). */
 function moved(
   step: JobStep,
-  { job, joins, isOlder = false, afterMs = 0, context }: {
+  { job, joins, isOlder = false, reserved, afterMs = 0, context }: {
     readonly job: JobState;
     readonly joins: boolean;
     /** It may have a place already (order.T11). */
     readonly isOlder?: boolean;
+    /** The ticket of a place that is reserved for it (order.T12). */
+    readonly reserved?: string | undefined;
     /** When its outbox entry has it join, ms from now. */
     readonly afterMs?: number;
     readonly context: ReducerContext;
@@ -403,7 +411,7 @@ function moved(
 ): JobStep {
   const { id, nowMs } = context;
   const fresh = ticketOf(context.unique);
-  const ticket = isOlder ? ticketOfOlderJob(job) : fresh;
+  const ticket = isOlder ? ticketOfOlderJob(job) : reserved ?? fresh;
   const seat = joins ? seatOfJob(id, job) : undefined;
   if (seat && seat.room === seatOf(id, keyIdOf(step.state.spec), step.state.runAtMs).room) {
     return joinedThroughRoom(step, seat, context);

@@ -19,6 +19,11 @@ export function isNamedAfterKey(jobId: string, hash: string): boolean {
   return jobId.startsWith(`${hash}@`);
 }
 
+/** The name of the unique key after which the job is named; undefined: there is none. */
+export function uniqueHashIn(jobId: string): string | undefined {
+  return /^u[\w-]{43}(?=@)/.exec(jobId)?.[0];
+}
+
 /** Tells whether the job has yet to end or to wind down. One that can't be read holds nothing. */
 export function isAtWork(job: Snapshot | undefined): boolean {
   const state = job && !isPurged(job) ? ifReadable(() => decodeJob(job)) : undefined;

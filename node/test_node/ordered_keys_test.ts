@@ -116,7 +116,7 @@ Deno.test("a batch keeps its order over many pages, also when it is repeated", a
   assert.deepEqual(ran, upTo(450));
 });
 
-Deno.test("debounced and unique jobs keep their place in an ordered key", async () => {
+Deno.test("a debounced job gives up the turn of its ordered key when it is replaced", async () => {
   const { node, client, ran } = await setup();
   const debounce = { key: "d", wait: "10s" };
   await Promise.all([
@@ -124,9 +124,12 @@ Deno.test("debounced and unique jobs keep their place in an ordered key", async 
     client.submit("note", 2, { ...A, unique: { key: "u" } }),
   ]);
   await client.submit("note", "replaced", { ...A, debounce });
-  await client.submit("note", 4, A);
-  await client.submit("note", 3, { ...A, debounce });
-  await node.pass("11s");
+  await client.submit("note", 3, A);
+  await node.pass("3s");
+  await client.submit("note", 4, { ...A, debounce });
+  await node.pass("1s");
+  assert.deepEqual(ran, [1, 2, 3]);
+  await node.pass("10s");
   assert.deepEqual(ran, [1, 2, 3, 4]);
 });
 

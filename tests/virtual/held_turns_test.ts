@@ -280,7 +280,7 @@ for (const [mode, rule] of Object.entries(RULES)) {
       await act(`POST ${path(id)}/retry`, {});
       await sync("second");
       await act(`POST ${path(holder.id)}/signal/go`, {});
-      const last = ["end", "second", hasStarted ? "old" : "cancelled"];
+      const last = ["end", hasStarted ? "old" : "cancelled", "second"];
       assert.deepEqual([ran.slice(-3), await unfinished()], [last, []]);
     });
   }

@@ -45,6 +45,7 @@ import {
 } from "./earlier_try.ts";
 import { deleteDisplaced } from "./displaced_job.ts";
 import { refusalForKeptSignals } from "./kept_signals.ts";
+import { isLastInKey } from "./list_order.ts";
 import { KeyReader } from "./key_reader.ts";
 import {
   askForKey,
@@ -190,7 +191,11 @@ async function trySubmit(
     }
     case "merge":
       if (job !== null) await reserveChange(deps.quotas, { before: job.spec, after: spec });
-      return await merge(deps, gated, { found, dueAtMs: verdict.dueAtMs });
+      return await merge(deps, gated, {
+        found,
+        dueAtMs: verdict.dueAtMs,
+        isLast: job !== null && await isLastInKey(deps, found.job!.id, job),
+      });
     case "wait":
       return "starting";
     case "wait-for-end":
@@ -271,9 +276,13 @@ function admittedRecord(
 
 /** The holder's job gets the spec, unless it has started meanwhile. */
 async function merge(
-  { system, clock, queues, areAccepted }: SubmissionDeps,
+  { system, clock, queues, areAccepted, reserved }: SubmissionDeps,
   { gate, spec, hash, onBehalfOf, tried }: DedupSubmission,
-  { found, dueAtMs }: { readonly found: SharedKeyState; readonly dueAtMs: number },
+  { found, dueAtMs, isLast }: {
+    readonly found: SharedKeyState;
+    readonly dueAtMs: number;
+    readonly isLast: boolean;
+  },
 ): Promise<SubmitAttempt> {
   if (found.holder === null) return "outrun";
   const ref = system.ref<JobMessage, JobReply>(JOB_KIND, actorId(found.holder.jobId));
@@ -289,9 +298,9 @@ async function merge(
     ...(isOverdue && expiry && "afterMs" in expiry && { expiry: { atMs: nowMs + expiry.afterMs } }),
   };
   const condition = hasOwnId && { ifKey: gate.key };
-  const outcome = await ref.ask({ kind: "supersede", spec: asked, onBehalfOf, ...condition }, {
-    needsRoom: !areAccepted,
-  });
+  const place = { ...reserved && { ticket: reserved.place[1] }, ...isLast && { isLast } };
+  const message = { kind: "supersede", spec: asked, onBehalfOf, ...condition, ...place } as const;
+  const outcome = await ref.ask(message, { needsRoom: !areAccepted });
   if (outcome.kind !== "replied") return unreplied(outcome.kind);
   if (outcome.reply.kind !== "done") return "outrun";
   const record = recordOf(outcome.snapshot, { nowMs: clock.wallMs(), queues });

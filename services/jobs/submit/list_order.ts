@@ -8,6 +8,7 @@
 import { decodeJob } from "../../../actors/job/codec.ts";
 import { isOpen, type OpenSpec } from "../../../actors/job/collect/list.ts";
 import type { JobSpec } from "../../../actors/job/spec.ts";
+import type { JobState } from "../../../actors/job/state.ts";
 import {
   type Merger,
   ORDERED_KEY_KIND,
@@ -55,6 +56,17 @@ export async function joiningOf(
   if (job.turn === undefined) return CLOSES;
   await joinKeys(deps, [stored!]);
   return (await read()).kind === "followed" ? CLOSES : JOINS;
+}
+
+/** Tells whether `job` has a place that nothing follows before the submission that is to replace it (order.T12). Rejects with `Fault`. */
+export async function isLastInKey(
+  { system, reserved }: SubmissionDeps,
+  jobId: ActorId,
+  { turn, spec }: JobState,
+): Promise<boolean> {
+  if (turn === undefined) return false;
+  const place = { key: keyIdOf(spec), jobId, ticket: turn.ticket, since: undefined };
+  return (await readStanding(system, { ...place, reserved })).kind === "last";
 }
 
 /** Gives up the reservation of an item that has joined an earlier list. If this is lost, the key finds out when it calls that place. */
