@@ -15,6 +15,7 @@ import type { Draft } from "../../runtime/snapshot.ts";
 import { isEnd, type JobState } from "./state.ts";
 import { type JobStep, withInserts } from "./step.ts";
 import { uniqueKeyOf } from "./submitting/callers_turns.ts";
+import { attachedChildrenOf } from "./waits/outbox.ts";
 import { isWindingDown } from "./waits/winding_down.ts";
 
 /** One change of a job. */
@@ -106,14 +107,26 @@ function tell<News>(subscriber: (news: News) => void, news: News, errors: unknow
 export function observersBy(
   send: (
     observer: ActorId,
-    message: { readonly kind: "job-over"; readonly jobId: ActorId; readonly failed?: true },
+    message: {
+      readonly kind: "job-over";
+      readonly jobId: ActorId;
+      readonly failed?: true;
+      readonly leavesWork?: true;
+    },
   ) => void,
 ): JobSubscriber {
   return {
     ended: ({ id: jobId, after, after: { state, spec, spec: { observer } } }) => {
       // A unique key hears of such a job when it has wound down (waits/outbox.ts).
       if (observer === undefined || uniqueKeyOf(spec) !== undefined && isWindingDown(after)) return;
-      send(observer, { kind: "job-over", jobId, ...(state === "failed" && { failed: true }) });
+      const leavesWork = spec.scheduleId !== undefined &&
+        (isWindingDown(after) || attachedChildrenOf(after.waits).length > 0); // (schedule.H9)
+      send(observer, {
+        kind: "job-over",
+        jobId,
+        ...(state === "failed" && { failed: true }),
+        ...(leavesWork && { leavesWork }),
+      });
     },
   };
 }

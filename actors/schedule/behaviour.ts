@@ -81,14 +81,14 @@ function receive(
     case "wake":
       return decided(turn, { looked: false });
     case "job-over":
-      turn.over([message.jobId]);
-      if (state.streak?.running.includes(message.jobId)) {
+      if (!message.leavesWork) turn.over([message.jobId]);
+      if (message.leavesWork || state.streak?.running.includes(message.jobId)) {
         turn.check(); // How did it end?
         return turn.step();
       }
       return decided(turn, { looked: false });
     case "looked": {
-      turn.over(message.over);
+      turn.over(message.over.filter((id) => !message.windingDown?.includes(id)));
       if (state.spec.overlap === "skip-unstarted") turn.over(message.started ?? []);
       turn.count(message);
       // A late answer to an earlier look says nothing of the jobs that were made since.
@@ -256,7 +256,7 @@ function triggered(
     return refused(
       turn,
       `its run ${flowId ?? jobId} has not finished, and overlap "${turn.state.spec.overlap}" ` +
-        "allows one run at a time: trigger it when that run has ended, or cancel that run first",
+        "allows one run at a time: trigger it when that run and its undos have ended, or cancel that run first",
     );
   }
   return turn.step({ kind: "fired", jobIds: [turn.trigger({ isOnlyOne })] });

@@ -44,8 +44,8 @@ export const scheduleFeature = {
       sendToFlow: (id, message) => system.signal({ kind: FLOW_KIND, id }, message),
     });
     const behaviour = scheduleBehaviour(
-      (spec, { id, anchorMs }) =>
-        new Timetable(recurrences.ifReadable(spec, anchorMs), {
+      (spec, { id, anchorMs, settled }) =>
+        new Timetable(recurrences.ifReadable(spec, anchorMs, settled), {
           id,
           jitterMs: spec.jitterMs,
           // As before for schedules stored without a `reading`.

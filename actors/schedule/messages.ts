@@ -16,11 +16,13 @@ export type ScheduleMessage =
   | ({
     readonly kind: "looked";
     readonly asked?: readonly string[];
-    /** Those that have started, and not ended. */
+    /** Those that have started, and are not over. */
     readonly started?: readonly string[];
+    /** Those of `over` whose undos or children are at work (schedule.H9). */
+    readonly windingDown?: readonly string[];
   } & RunEnds)
-  /** One of its jobs has ended. */
-  | { readonly kind: "job-over"; readonly jobId: string }
+  /** One of its jobs has ended. `leavesWork`: it may have left undos or children (schedule.H9). */
+  | { readonly kind: "job-over"; readonly jobId: string; readonly leavesWork?: true }
   /** An earlier version has indexed it in another way. */
   | { readonly kind: "reindex" }
   /** No code declares it any more; null: some does again. */

@@ -19,13 +19,13 @@ import { endFor, hasStartedFor, isOverFor } from "../job/ownership.ts";
 import { scheduleAsMaker } from "./codec.ts";
 import { scheduleIdOf } from "./ids.ts";
 import type { ScheduleEffect, ScheduleMessage } from "./messages.ts";
+import { isRunOver, type ReadAll } from "./run/ends_driver.ts";
 import { isFlowRun } from "./run/run.ts";
 
 export interface ScheduleDriverOptions {
   readonly clock: Clock;
   readonly log: ActorHost["log"];
-  /** The committed snapshots of up to `LOAD_IDS_MAX` actors. */
-  readonly read: (ids: readonly ActorId[]) => Promise<readonly (Snapshot | undefined)[]>;
+  readonly read: ReadAll;
   /** Sends a schedule a message about its own work. */
   readonly send: (schedule: ActorId, message: ScheduleMessage) => void;
   /** Counts the use of quotas. */
@@ -111,31 +111,42 @@ export class ScheduleDriver {
   }
 
   async #answer(looks: readonly JobsQuery[]): Promise<void> {
-    let snapshots: readonly (Snapshot | undefined)[];
+    const { read } = this.options;
+    let answers: ScheduleMessage[];
     try {
       const jobIds = looks.flatMap((query) => query.jobIds);
       if (looks.some(({ quotas }) => quotas)) await this.options.refreshQuotas();
-      snapshots = jobIds.length === 0 ? [] : await this.options.read(jobIds);
+      const snapshots = jobIds.length === 0 ? [] : [...await read(jobIds)];
+      answers = await Promise.all(
+        looks.map((query) => answerTo(query, snapshots.splice(0, query.jobIds.length), read)),
+      );
     } catch (error) {
       reportIfBug(error);
       this.options.clock.after(STORE_RETRY_MIN_MS, () => void this.#answer(looks)); // (schedule.D1)
       return;
     }
-    let at = 0;
-    for (const { schedule, jobIds } of looks) {
-      const whose = scheduleAsMaker(schedule);
-      const jobs = jobIds.map((id) => ({ id, snapshot: snapshots[at++] }));
-      const idsOf = (is: (snapshot: Snapshot | undefined) => boolean) =>
-        jobs.filter(({ snapshot }) => is(snapshot)).map(({ id }) => id);
-      const started = idsOf((job) => !isOverFor(job, whose) && hasStartedFor(job, whose));
-      this.options.send(schedule.id, {
-        kind: "looked",
-        asked: jobIds,
-        over: idsOf((job) => isOverFor(job, whose)), // (schedule.D6)
-        failed: idsOf((job) => endFor(job, whose) === "failed"),
-        completed: idsOf((job) => endFor(job, whose) === "completed"),
-        ...(started.length > 0 && { started }),
-      });
-    }
+    looks.forEach(({ schedule }, at) => this.options.send(schedule.id, answers[at]!));
   }
+}
+
+async function answerTo(
+  { schedule, jobIds }: JobsQuery,
+  runs: readonly (Snapshot | undefined)[],
+  read: ReadAll,
+): Promise<ScheduleMessage> {
+  const whose = scheduleAsMaker(schedule);
+  const idsOf = (is: (run: Snapshot | undefined, at: number) => boolean | undefined) =>
+    jobIds.filter((_, at) => is(runs[at], at));
+  const areOver = await Promise.all(runs.map((run) => isRunOver(run, whose, read)));
+  const started = idsOf((run, at) => !areOver[at] && hasStartedFor(run, whose));
+  const windingDown = idsOf((run, at) => !areOver[at] && isOverFor(run, whose));
+  return {
+    kind: "looked",
+    asked: jobIds,
+    over: idsOf((run) => isOverFor(run, whose)), // (schedule.D6)
+    failed: idsOf((run) => endFor(run, whose) === "failed"),
+    completed: idsOf((run) => endFor(run, whose) === "completed"),
+    ...(started.length > 0 && { started }),
+    ...(windingDown.length > 0 && { windingDown }),
+  };
 }

@@ -2,6 +2,7 @@
  * ScheduleState: everything about one schedule, as its actor holds it.
  * @module
  */
+import type { SettledSpan } from "./recurrence/settled_days.ts";
 import type { Streak } from "./run/streak.ts";
 import type { ScheduleSpec } from "./spec.ts";
 
@@ -73,6 +74,8 @@ export interface ScheduleState {
   readonly unreadable?: Pick<Blockage, "sinceMs" | "isProblem"> | null;
   /** Times that got their run from a clock that was ahead (ahead.ts); absent: none. */
   readonly ranEarlyMs?: readonly number[];
+  /** Of one that moves fires: what it took its recent days for; absent: nothing. */
+  readonly settled?: readonly SettledSpan[];
   /** As in `CreatesJobs` (actors/order/turns.ts). */
   readonly lastJoin?: string;
 }
@@ -91,6 +94,8 @@ export const WAITING_MAX = 1_000;
 
 /** How often open jobs are checked while fires wait for them, ms, in case their notification was lost in a crash. */
 export const LOOK_EVERY_MS = 5_000;
+/** How often a schedule that moves fires looks at its calendars, ms: a change can bring its next fire forward. */
+export const CALENDARS_LOOK_EVERY_MS = 3_600_000;
 /** When a schedule with unknown times tries again, ms: a new calendar arrives at once, and another node may read its rule. */
 export const READ_AGAIN_MS = { min: 1_000, max: 60_000 } as const;
 /** Unknown times are a problem after this, ms: by then, its node has read all calendars again. */

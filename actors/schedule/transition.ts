@@ -44,11 +44,13 @@ import { isMissed, madeUpFor } from "./misfire.ts";
 import { problemReports } from "./problem_reports.ts";
 import { blockageAfter, blockageOf, undeclaredOf } from "./problems.ts";
 import type { SkipReason } from "./recurrence/occurrence.ts";
+import { withSettled } from "./recurrence/settled_days.ts";
 import type { ScheduleContext } from "./context.ts";
 import { countsFailures, mayWait, type ScheduleSpec } from "./spec.ts";
 import {
   BEHIND_MAX,
   type Blockage,
+  CALENDARS_LOOK_EVERY_MS,
   LOOK_EVERY_MS,
   OPEN_MAX,
   READ_AGAIN_MS,
@@ -202,7 +204,14 @@ export class ScheduleTransition {
       else if (isMissed(one, nowMs)) this.#notes.decided(one, "misfired");
       else this.#admit(one);
       this.set({ decidedToMs: one.atMs });
+      this.#settleDay(one);
     }
+  }
+
+  /** (recurrence.SD1) */
+  #settleDay(one: TimedOccurrence): void {
+    const { spec: { exclude }, settled = [] } = this.#state;
+    if (exclude.move !== undefined) this.set({ settled: withSettled(settled, one, exclude) });
   }
 
   /** Its time has a run and a line in the ledger already (schedule.H8). That run may have waited until now. */
@@ -236,7 +245,10 @@ export class ScheduleTransition {
   passOver(): void {
     this.dropWaiting("paused");
     const due = this.#coming.due({ untilMs: this.scene.context.nowMs, by: "nominal" });
-    for (const one of due) this.#notes.decided(one, "paused");
+    for (const one of due) {
+      this.#notes.decided(one, "paused");
+      this.#settleDay(one);
+    }
     const last = due.at(-1)?.atMs ?? 0;
     this.set({ decidedToMs: Math.max(this.#state.decidedToMs, last) });
   }
@@ -322,7 +334,15 @@ export class ScheduleTransition {
     const blocked = this.#isBlocked;
     const againMs = waiting.length === 0 ? Infinity : blocked ? nowMs + LOOK_EVERY_MS : nowMs;
     const decideAtMs = readable ? this.#wakeFor(next) : this.#markUnreadable();
-    this.set({ wakeAtMs: Math.min(decideAtMs, againMs) });
+    this.set({ wakeAtMs: Math.min(decideAtMs, againMs, this.#calendarsLookMs) });
+  }
+
+  /** Counted from its creation, so that schedules don't all wake at once, and other messages change nothing. */
+  get #calendarsLookMs(): number {
+    const { spec: { exclude }, createdAtMs } = this.#state;
+    if (exclude.move === undefined || exclude.calendars.length === 0) return Infinity;
+    const looks = Math.floor((this.#armed.untilMs - createdAtMs) / CALENDARS_LOOK_EVERY_MS);
+    return createdAtMs + (looks + 1) * CALENDARS_LOOK_EVERY_MS;
   }
 
   /** Returns when to try again: the delays double. */

@@ -2,10 +2,11 @@
  * AskSchedule: a command to a schedule, which may first have to know which of its jobs are over.
  * @module
  */
-import { hasStartedFor, isOverFor } from "../../actors/job/ownership.ts";
+import { hasStartedFor } from "../../actors/job/ownership.ts";
 import { decodeSchedule, SCHEDULE_KIND, scheduleAsMaker } from "../../actors/schedule/codec.ts";
 import { scheduleActorId } from "../../actors/schedule/ids.ts";
 import type { ScheduleCommand, ScheduleReply } from "../../actors/schedule/messages.ts";
+import { isRunOver } from "../../actors/schedule/run/ends_driver.ts";
 import type { AskOutcome } from "../../runtime/actor/behaviour.ts";
 import { invariant } from "../../runtime/fault.ts";
 import { actorId } from "../../runtime/ids.ts";
@@ -42,7 +43,8 @@ async function runsOver(
   const runs = runIds.length === 0 ? [] : await system.readAll(runIds.map(actorId));
   const whose = scheduleAsMaker(schedule);
   const startSuffices = decodeSchedule(schedule).spec.overlap === "skip-unstarted";
-  return runIds.filter((_, at) =>
-    isOverFor(runs[at], whose) || startSuffices && hasStartedFor(runs[at], whose)
+  const areOver = await Promise.all(
+    runs.map((run) => isRunOver(run, whose, (ids) => system.readAll(ids))),
   );
+  return runIds.filter((_, at) => areOver[at] || startSuffices && hasStartedFor(runs[at], whose));
 }

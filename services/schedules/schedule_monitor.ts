@@ -6,7 +6,7 @@
  * of that node or an outage of the store begins the wait again. The schedule stores the finding, and reports it once.
  * @module
  */
-import { isOverFor } from "../../actors/job/ownership.ts";
+import { isRunOver, type ReadAll } from "../../actors/schedule/run/ends_driver.ts";
 import {
   decodeSchedule,
   LABEL_MONITORED,
@@ -103,11 +103,12 @@ export class ScheduleMonitor {
       return jobId !== undefined && isReported(schedule, "blocked") ? { snapshot, jobId } : [];
     });
     if (blocked.length === 0) return;
-    const runs = await this.deps.system.readAll(blocked.map(({ jobId }) => actorId(jobId)));
-    await Promise.all(
-      blocked.filter(({ snapshot }, at) => isOverFor(runs[at], scheduleAsMaker(snapshot)))
-        .map(({ snapshot, jobId }) => this.#tell(snapshot, { kind: "job-over", jobId })),
-    );
+    const readAll: ReadAll = (ids) => this.deps.system.readAll(ids);
+    const runs = await readAll(blocked.map(({ jobId }) => actorId(jobId)));
+    await Promise.all(blocked.map(async ({ snapshot, jobId }, at) => {
+      if (!await isRunOver(runs[at], scheduleAsMaker(snapshot), readAll)) return;
+      await this.#tell(snapshot, { kind: "job-over", jobId });
+    }));
   }
 
   async #checkDeclaration({ snapshot, schedule }: Found): Promise<void> {

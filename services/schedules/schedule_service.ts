@@ -94,6 +94,7 @@ export function createScheduleService(deps: ScheduleServiceDeps): ScheduleServic
 /** Which occurrences are asked for: after `afterMs`, at most `limit`, of them `left` that fire. */
 interface WantedOccurrences {
   readonly anchorMs: number;
+  readonly settled?: ScheduleState["settled"];
   readonly afterMs: number;
   readonly limit: number;
   readonly left: number;
@@ -205,8 +206,8 @@ class Schedules implements ScheduleService {
     const { system, clock, recurrences } = this.deps;
     const record = await this.get(id);
     if (record === undefined) return { kind: "missing" };
-    const { spec, createdAtMs } = record.schedule;
-    const recurrence = recurrences.ifReadable(spec, createdAtMs);
+    const { spec, createdAtMs, settled } = record.schedule;
+    const recurrence = recurrences.ifReadable(spec, createdAtMs, settled);
     if (recurrence === null) return { kind: "refused", why: UNREADABLE };
     if (!dryRun) await reserveQuota(this.deps.quotas, jobsOf(record.schedule.spec));
     const madeMs = await this.#madeMs(id);
@@ -263,11 +264,11 @@ class Schedules implements ScheduleService {
   ): Promise<Preview | undefined> {
     const record = await this.get(id);
     if (record === undefined) return undefined;
-    const { spec, createdAtMs, state, decidedToMs } = record.schedule;
+    const { spec, createdAtMs, state, decidedToMs, settled } = record.schedule;
     if (state === "ended") return { kind: "occurrences", occurrences: [] };
     const afterMs = Math.max(options.afterMs, decidedToMs);
     const left = leftOf(spec, record.schedule);
-    return this.#preview(spec, { ...options, afterMs, anchorMs: createdAtMs, left });
+    return this.#preview(spec, { ...options, afterMs, anchorMs: createdAtMs, settled, left });
   }
 
   preview(
@@ -310,9 +311,9 @@ class Schedules implements ScheduleService {
 
   #occurrences(
     spec: ScheduleSpec,
-    { anchorMs, afterMs, limit, left }: WantedOccurrences,
+    { anchorMs, settled, afterMs, limit, left }: WantedOccurrences,
   ): readonly Occurrence[] {
-    const recurrence = this.deps.recurrences.of(spec, anchorMs);
+    const recurrence = this.deps.recurrences.of(spec, anchorMs, settled);
     const list: Occurrence[] = [];
     let fires = 0;
     let next = recurrence.after(afterMs);
@@ -331,7 +332,8 @@ class Schedules implements ScheduleService {
   #hasNothingLeft(spec: ScheduleSpec, known: ScheduleState): boolean {
     const afterMs = this.deps.clock.wallMs();
     const left = leftOf(spec, known);
-    const options = { anchorMs: known.createdAtMs, afterMs, limit: FIRES_CHECKED_MAX, left };
+    const { createdAtMs: anchorMs, settled } = known;
+    const options = { anchorMs, settled, afterMs, limit: FIRES_CHECKED_MAX, left };
     if (this.#occurrences(spec, { ...options, limit: 1 })[0]?.fires) return false;
     const coming = this.#occurrences(spec, options);
     return coming.length < FIRES_CHECKED_MAX && !coming.some(({ fires }) => fires);
@@ -370,11 +372,11 @@ class Schedules implements ScheduleService {
 
   /** Its next fire, unless it is paused or none is left. */
   #nextAtMs(
-    { spec, createdAtMs, state, decidedToMs, fired, waiting }: ScheduleState,
+    { spec, createdAtMs, state, decidedToMs, fired, waiting, settled }: ScheduleState,
   ): number | null {
     const spent = spec.count !== null && fired + waiting.length >= spec.count;
     if (state !== "active" || spent) return null;
-    const recurrence = this.deps.recurrences.ifReadable(spec, createdAtMs);
+    const recurrence = this.deps.recurrences.ifReadable(spec, createdAtMs, settled);
     if (recurrence === null) return null;
     return nextFire(recurrence, spec, decidedToMs)?.atMs ?? null;
   }

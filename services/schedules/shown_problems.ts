@@ -16,6 +16,7 @@ import {
   problemsOf,
   unfinishedRun,
 } from "../../actors/schedule/problems.ts";
+import { isRunOver, type ReadAll } from "../../actors/schedule/run/ends_driver.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { actorId } from "../../runtime/ids.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
@@ -72,8 +73,15 @@ async function findBlocker(
   { system, jobs }: Deps,
 ): Promise<Blocker | undefined> {
   const whose = makerOf(scheduleActorId(id), spec);
-  const run = (await system.readAll(open.map(actorId))).find((one) => !isOverFor(one, whose));
+  const readAll: ReadAll = (ids) => system.readAll(ids);
+  const runs = await readAll(open.map(actorId));
+  const areOver = await Promise.all(runs.map((one) => isRunOver(one, whose, readAll)));
+  const run = runs[areOver.indexOf(false)];
   if (run === undefined) return undefined;
+  if (isOverFor(run, whose)) {
+    const advice = "check its undos and children, and run them now or cancel them";
+    return { runId: run.id, status: "has ended, but its undos or children are at work", advice };
+  }
   // A job in another queue may be hidden from those who see the schedule.
   const record = ownJob(run, whose)?.spec.queue === spec.job.queue && await jobs.get(run.id);
   return { ...unfinishedRun(run.id), ...record && explained(record) };

@@ -6,7 +6,7 @@
 import { type AlertRule, concerns } from "../../actors/alert/rule.ts";
 import { scheduleSubject } from "../../actors/alert/schedule_alert_events.ts";
 import type { JobTemplate } from "../../actors/job/spec.ts";
-import { isWeekend } from "../../actors/schedule/recurrence/moved_to_workdays.ts";
+import { isWeekend } from "../../actors/schedule/recurrence/settled_days.ts";
 import type { Occurrence, Recurrence } from "../../actors/schedule/recurrence/occurrence.ts";
 import { timeZone } from "../../actors/schedule/recurrence/zone.ts";
 import type { ScheduleSpec } from "../../actors/schedule/spec.ts";

@@ -8,11 +8,8 @@
  * @module
  */
 import type { Occurrence, Recurrence, RuleTimes } from "./occurrence.ts";
-import { weekdayOf } from "./rrule/calendar.ts";
+import { dayOf, DAYS_OFF_MAX, isWeekend, settledAt, type SettledSpan } from "./settled_days.ts";
 import { DAY_MS, firstInstantOf, type TimeZone } from "./zone.ts";
-
-/** Longest run of days without a workday; times in a longer one are dropped. */
-const DAYS_OFF_MAX = 31;
 
 /** The direction of the move, and the excluded days. */
 export interface MoveOptions {
@@ -21,6 +18,8 @@ export interface MoveOptions {
   readonly to: "next-workday" | "previous-workday";
   /** Tells whether the whole date of a local time is excluded. */
   readonly excluded: (localMs: number) => boolean;
+  /** The times at which their days counted otherwise. */
+  readonly settled: readonly SettledSpan[];
 }
 
 /** `recurrence`, of the same times, together with those that are moved. */
@@ -31,8 +30,10 @@ export function withMovedToWorkdays(recurrence: Recurrence, options: MoveOptions
       const own = recurrence.after(afterMs);
       const fromMs = zone.localOf(afterMs);
       const lastMs = own === null ? fromMs + DAYS_OFF_MAX * DAY_MS : zone.localOf(own.atMs);
+      // Only settled times are tried one by one.
+      const untilMs = own !== null && options.settled.length > 0 ? lastMs : Infinity;
       for (let dayMs = dayOf(fromMs); dayMs <= lastMs; dayMs += DAY_MS) {
-        const found = movedTo(dayMs, { afterMs, ...options });
+        const found = movedTo(dayMs, { afterMs, lastMs: untilMs, ...options });
         if (found !== null) return own === null || found.atMs < own.atMs ? found : own;
       }
       return own;
@@ -40,26 +41,38 @@ export function withMovedToWorkdays(recurrence: Recurrence, options: MoveOptions
   };
 }
 
-/** The first time after `afterMs` that is moved to the day that begins at `dayMs`. */
+/** The first time after `afterMs`, and until the local time `lastMs`, that is moved to the day that begins at `dayMs`. */
 function movedTo(
   dayMs: number,
-  { afterMs, times, zone, to, excluded }: MoveOptions & { readonly afterMs: number },
+  options: MoveOptions & { readonly afterMs: number; readonly lastMs: number },
 ): Occurrence | null {
-  if (isWeekend(dayMs) || excluded(dayMs)) return null;
+  const { afterMs, lastMs, times, zone, to, excluded, settled } = options;
+  /** Tells whether the day is excluded, or is not, at any of its times. */
+  const isEver = (ms: number, isOut: boolean) =>
+    excluded(ms) === isOut || settled.some(([fromMs]) => dayOf(fromMs) === ms);
+  if (isWeekend(dayMs) || !isEver(dayMs, false)) return null;
   const step = to === "next-workday" ? -DAY_MS : DAY_MS;
   let first: Occurrence | null = null;
   for (let off = 1; off <= DAYS_OFF_MAX; off++) {
     const offMs = dayMs + off * step;
-    const isOut = excluded(offMs);
+    const isOut = isEver(offMs, true);
     if (!isOut && !isWeekend(offMs)) break;
     if (!isOut) continue;
     const shiftMs = offMs - dayMs;
+    const endMs = Math.min(offMs + DAY_MS, lastMs + shiftMs + 1);
     let localMs = times.after(Math.max(offMs - 1, zone.localOf(afterMs) + shiftMs));
-    for (; localMs !== null && localMs < offMs + DAY_MS; localMs = times.after(localMs)) {
+    for (; localMs !== null && localMs < endMs; localMs = times.after(localMs)) {
+      if (settled.length > 0 && !isMovedBy(localMs, -shiftMs, options)) continue;
       const atMs = firstInstantOf(localMs - shiftMs, zone);
       if (atMs <= afterMs) continue;
       if (first === null || atMs < first.atMs) {
-        first = { atMs, localMs: localMs - shiftMs, note: "moved", fires: true };
+        first = {
+          atMs,
+          localMs: localMs - shiftMs,
+          note: "moved",
+          movedByMs: -shiftMs,
+          fires: true,
+        };
       }
       break;
     }
@@ -67,11 +80,13 @@ function movedTo(
   return first;
 }
 
-function dayOf(localMs: number): number {
-  return Math.floor(localMs / DAY_MS) * DAY_MS;
-}
-
-/** Tells whether a local time is on a Saturday or Sunday. */
-export function isWeekend(localMs: number): boolean {
-  return weekdayOf(Math.floor(localMs / DAY_MS)) >= 5;
+/** Tells whether a local time is moved by so much, if each day counts as what it was at that time of day. */
+function isMovedBy(localMs: number, byMs: number, { excluded, settled }: MoveOptions): boolean {
+  const isOut = (ms: number) => settledAt(settled, ms) ?? excluded(ms);
+  if (!isOut(localMs)) return false;
+  const step = Math.sign(byMs) * DAY_MS;
+  for (let ms = localMs + step; ms !== localMs + byMs; ms += step) {
+    if (!isWeekend(ms) && !isOut(ms)) return false;
+  }
+  return !isOut(localMs + byMs);
 }

@@ -19,6 +19,8 @@ export interface Occurrence {
    * remark.
    */
   readonly note: OccurrenceNote | null;
+  /** Of one that is moved: how much later than the rule's time it is, in local time; below 0: earlier. */
+  readonly movedByMs?: number;
   /** False: it does not fire, for the reason in `note`. */
   readonly fires: boolean;
 }

@@ -15,9 +15,10 @@
  * @module
  */
 import type { DstPolicy, ScheduleSpec } from "../spec.ts";
-import { isWeekend, withMovedToWorkdays } from "./moved_to_workdays.ts";
+import { withMovedToWorkdays } from "./moved_to_workdays.ts";
 import type { Occurrence, Recurrence, RuleTimes } from "./occurrence.ts";
 import { type NamedTimes, ruleTimes } from "./rule_times.ts";
+import { isWeekend, settledAt, type SettledSpan } from "./settled_days.ts";
 import { namedZone, type TimeZone, timeZone } from "./zone.ts";
 import { type ZonedOptions, zonedRecurrence } from "./zoned.ts";
 
@@ -47,6 +48,8 @@ export interface RecurrenceContext {
   readonly anchorMs: number;
   /** Tells whether one of the spec's calendars excludes the local date (`2027-12-25`). */
   readonly excluded: (localDate: string) => boolean;
+  /** What {@link overriding} returns; absent: none. */
+  readonly settled?: readonly SettledSpan[];
 }
 
 /** The exclusions, by local time. */
@@ -55,6 +58,8 @@ interface Exclusion {
   readonly date: (localMs: number) => boolean;
   /** The time, or its date. */
   readonly time: (localMs: number) => boolean;
+  /** They come before `date`. */
+  readonly settled: readonly SettledSpan[];
 }
 
 /** The nominal times of `spec`. Throws InvalidRuleError when its rule or zone is invalid. */
@@ -72,10 +77,22 @@ export function recurrenceOf(spec: RecurrenceSpec, context: RecurrenceContext): 
   return first !== undefined && others.length === 0 ? first : united(parts);
 }
 
+/** Those of a schedule's spans that its present exclusions contradict. Usually there are none. */
+export function overriding(
+  spans: readonly SettledSpan[],
+  spec: Pick<RecurrenceSpec, "exclude">,
+  context: Pick<RecurrenceContext, "excluded">,
+): readonly SettledSpan[] {
+  if (spec.exclude.move === undefined || spans.length === 0) return [];
+  const { date } = exclusionOf(spec, context);
+  return spans.filter(([fromMs, , isExcluded]) => date(fromMs) !== isExcluded);
+}
+
 function exclusionOf(
   { exclude }: Pick<RecurrenceSpec, "exclude">,
-  context: RecurrenceContext,
+  context: Pick<RecurrenceContext, "excluded" | "settled">,
 ): Exclusion {
+  const { settled = [] } = context;
   const dates = new Set(exclude.dates);
   const timed = exclude.dates.some((date) => date.includes("T"));
   const isOut = (localMs: number, text: string) => {
@@ -87,8 +104,10 @@ function exclusionOf(
     date: (localMs) => isOut(localMs, new Date(localMs).toISOString()),
     time: (localMs) => {
       const text = new Date(localMs).toISOString();
-      return isOut(localMs, text) || timed && dates.has(text.slice(0, "yyyy-mm-ddThh:mm".length));
+      return (settledAt(settled, localMs) ?? isOut(localMs, text)) ||
+        timed && dates.has(text.slice(0, "yyyy-mm-ddThh:mm".length));
     },
+    settled,
   };
 }
 
@@ -105,7 +124,8 @@ function recurrenceBy(
   const recurrence = zonedRecurrence(times, { zone, dst, excluded: exclusion.time });
   const { move } = spec.exclude;
   if (move === undefined) return recurrence;
-  return withMovedToWorkdays(recurrence, { times, zone, to: move, excluded: exclusion.date });
+  const { date: excluded, settled } = exclusion;
+  return withMovedToWorkdays(recurrence, { times, zone, to: move, excluded, settled });
 }
 
 /** The meaning of `auto` for these times (`DST_AUTO`). */

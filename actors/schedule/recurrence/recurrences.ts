@@ -6,7 +6,8 @@
  */
 import type { ScheduleSpec } from "../spec.ts";
 import { InvalidRuleError, type Recurrence } from "./occurrence.ts";
-import { recurrenceOf } from "./recurrence.ts";
+import { overriding, recurrenceOf } from "./recurrence.ts";
+import type { SettledSpan } from "./settled_days.ts";
 
 /** Cached recurrences; the least recently used are dropped first. */
 export const RECURRENCES_KEPT_MAX = 5_000;
@@ -20,12 +21,15 @@ export class Recurrences {
 
   constructor(private readonly isExcluded: IsExcluded) {}
 
-  /** The recurrence of `spec`, of a schedule created at `anchorMs`. Throws `InvalidRuleError`. */
-  of(spec: ScheduleSpec, anchorMs: number): Recurrence {
+  /** The recurrence of `spec`, of a schedule created at `anchorMs` that has these `spans`. Throws `InvalidRuleError`. */
+  of(spec: ScheduleSpec, anchorMs: number, spans: readonly SettledSpan[] = []): Recurrence {
+    const { calendars } = spec.exclude;
     // Without one of its calendars, no time of the schedule is known.
-    for (const name of spec.exclude.calendars) this.isExcluded(name, "");
-    const key = keyOf(spec, anchorMs);
-    const recurrence = this.#kept.get(key) ?? this.#read(spec, anchorMs);
+    for (const name of calendars) this.isExcluded(name, "");
+    const excluded = (date: string) => calendars.some((name) => this.isExcluded(name, date));
+    const settled = overriding(spans, spec, { excluded });
+    const key = `${keyOf(spec, anchorMs)}${settled}`;
+    const recurrence = this.#kept.get(key) ?? recurrenceOf(spec, { anchorMs, excluded, settled });
     this.#kept.delete(key);
     this.#kept.set(key, recurrence);
     if (this.#kept.size > RECURRENCES_KEPT_MAX) {
@@ -36,19 +40,13 @@ export class Recurrences {
   }
 
   /** The same; null when its rule is invalid here: another version stored it, or a machine with other time zones. */
-  ifReadable(spec: ScheduleSpec, anchorMs: number): Recurrence | null {
+  ifReadable(...schedule: Parameters<Recurrences["of"]>): Recurrence | null {
     try {
-      return this.of(spec, anchorMs);
+      return this.of(...schedule);
     } catch (error) {
       if (error instanceof InvalidRuleError) return null;
       throw error;
     }
-  }
-
-  #read(spec: ScheduleSpec, anchorMs: number): Recurrence {
-    const { calendars } = spec.exclude;
-    const excluded = (date: string) => calendars.some((name) => this.isExcluded(name, date));
-    return recurrenceOf(spec, { anchorMs, excluded });
   }
 }
 

@@ -21,8 +21,8 @@ export class Coming {
 
   /** All its times, decided ones too. */
   get timetable(): Timetable {
-    const { spec, createdAtMs } = this.state;
-    return this.scene.timetableOf(spec, { id: this.id, anchorMs: createdAtMs });
+    const { spec, createdAtMs, settled } = this.state;
+    return this.scene.timetableOf(spec, { id: this.id, anchorMs: createdAtMs, settled });
   }
 
   /** The next occurrence; null: there is none, or no fire is left. */
