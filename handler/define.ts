@@ -494,7 +494,10 @@ export interface HandlerContext extends Submit {
   readonly attempt: number;
   /** The number of the last attempt that the retry rules allow. It grows when a step that had failed succeeds. */
   readonly maxAttempts: number;
-  /** No retry follows if this attempt fails. An error that isn't retried fails the job earlier. */
+  /**
+   * No retry follows if this attempt fails or, inside a step with its own `retry`, this try. An error that isn't retried
+   * fails the job earlier.
+   */
   readonly isLastAttempt: boolean;
   /** The same for every attempt of the job: pass it to services that deduplicate. */
   readonly idempotencyKey: string;

@@ -109,7 +109,7 @@ export class Attempt implements StepHost, CheckpointHost {
     this.#parts = parts;
     this.#write = boundedLog(sink.log);
     this.after = parts.after ?? afterRealTime;
-    this.#times = { startMs: this.#nowMs(), progressMs: 0 };
+    this.#times = { startMs: this.nowMs(), progressMs: 0 };
     this.steps = new Steps(facts.steps, {
       signal,
       spans,
@@ -142,7 +142,7 @@ export class Attempt implements StepHost, CheckpointHost {
   get mutesProgress(): boolean {
     if (!this.isRepeated) return false;
     const { idleTimeoutMs } = this.#facts;
-    const tookMs = this.#nowMs() - this.#times.startMs;
+    const tookMs = this.nowMs() - this.#times.startMs;
     return idleTimeoutMs === undefined || tookMs < Math.min(MUTED_MS_MAX, idleTimeoutMs / 10);
   }
 
@@ -154,15 +154,13 @@ export class Attempt implements StepHost, CheckpointHost {
     return this.#facts.graceMs ?? GRACE_MS;
   }
 
-  readonly timeLeftMs = (): number => this.#timeoutAtMs - this.#nowMs();
-
-  get #timeoutAtMs(): number {
+  timeoutAtMs(): number {
     return timesOutAtMs(this.#facts, this.#times);
   }
 
   /** Its idle timeout begins anew. */
   noteProgress(): void {
-    this.#times.progressMs = this.#nowMs();
+    this.#times.progressMs = this.nowMs();
   }
 
   get neighbours(): Neighbours | undefined {
@@ -270,7 +268,7 @@ export class Attempt implements StepHost, CheckpointHost {
 
   get begun(): BegunSteps {
     return this.#begun ??= new BegunSteps({
-      nowMs: () => this.#nowMs(),
+      nowMs: () => this.nowMs(),
       after: this.after,
       news: this.#parts.sink.news,
     });
@@ -304,8 +302,8 @@ export class Attempt implements StepHost, CheckpointHost {
       handler,
       neighbours,
       hasRunningSteps: () => this.steps.areRunning,
-      nowMs: () => this.#nowMs(),
-      timeoutAtMs: this.#timeoutAtMs,
+      nowMs: () => this.nowMs(),
+      timeoutAtMs: this.timeoutAtMs(),
       patches: !waits?.isTrial && tries.some(isPatchMarker) ? this.patches : undefined,
     };
     return this.#guard = waits?.isTrial ? new TrialGuard(parts, sink.end) : new ReplayGuard(parts);
@@ -361,7 +359,7 @@ export class Attempt implements StepHost, CheckpointHost {
   noteLateCall(name: string): void {
     if (!this.#watchesLateCalls) return;
     const { jobId, name: handler } = this.#facts;
-    this.#parts.lateCalls?.note({ jobId, handler, name }, this.#nowMs());
+    this.#parts.lateCalls?.note({ jobId, handler, name }, this.nowMs());
   }
 
   /** A job may be waiting for what it has submitted. */
@@ -432,13 +430,13 @@ export class Attempt implements StepHost, CheckpointHost {
     return this.#currentSteps?.completed(scope);
   }
 
-  /** A suspension lets the timeouts begin anew, so half of that is left for the next try. */
+  /** A suspension lets the timeouts begin anew. Without one, the next try has half of the timeout, and nearly all of the idle one. */
   isShort(delayMs: number): boolean {
     if (this.#facts.waits?.isTrial) return false;
     const { timeoutMs, idleTimeoutMs = Infinity } = this.#facts;
-    const halves = { timeoutMs: (timeoutMs ?? Infinity) / 2, idleTimeoutMs: idleTimeoutMs / 2 };
+    const parts = { timeoutMs: (timeoutMs ?? Infinity) / 2, idleTimeoutMs: idleTimeoutMs / 10 };
     return delayMs <= IN_PLACE_MS_MAX &&
-      this.#nowMs() + delayMs <= timesOutAtMs(halves, this.#times);
+      this.nowMs() + delayMs <= timesOutAtMs(parts, this.#times);
   }
 
   /** The attempt ends now. Its last reports are made here. */
@@ -586,7 +584,7 @@ export class Attempt implements StepHost, CheckpointHost {
     this.#parts.sink.news({ cooldowns: this.#cooldowns });
   }
 
-  #nowMs(): number {
+  nowMs(): number {
     return (this.#parts.now ?? Date.now)();
   }
 }

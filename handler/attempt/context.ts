@@ -34,7 +34,7 @@ const CHECKPOINT = [VALUE, { keepLate: true }] as const;
 const POSTPONE = [VALUE, { pause: true, fallback: true }] as const;
 
 /** A `ctx` before it has its getters. */
-interface PlainContext extends Omit<HandlerContext, "signal" | "lastCheckpoint"> {
+interface PlainContext extends Omit<HandlerContext, "signal" | "lastCheckpoint" | "isLastAttempt"> {
   readonly [ATTEMPT]: Attempt;
 }
 
@@ -49,6 +49,10 @@ function signal(this: PlainContext): AbortSignal {
 
 function lastCheckpoint(this: PlainContext): unknown {
   return this[ATTEMPT].checkpoints.read();
+}
+
+function isLastAttempt(this: PlainContext): boolean {
+  return this[ATTEMPT].steps.scope?.isLastTry ?? this.attempt >= this.maxAttempts;
 }
 
 /** The `ctx` of one attempt. */
@@ -70,7 +74,6 @@ export function createContext(facts: AttemptFacts, given: ContextParts): Handler
     createdAt: new Date(job?.createdAtMs ?? facts.scheduledForMs),
     attempt: facts.attempt,
     maxAttempts,
-    isLastAttempt: facts.attempt >= maxAttempts,
     idempotencyKey: facts.idempotencyKey ?? facts.jobId,
     concurrencyKey: facts.concurrencyKey ?? null,
     fence: facts.fence,
@@ -130,7 +133,7 @@ export function createContext(facts: AttemptFacts, given: ContextParts): Handler
   };
   if (facts.attempt > 1) {
     attempt.onRecovery = (attempts) =>
-      Object.assign(ctx, { maxAttempts: ctx.maxAttempts + attempts, isLastAttempt: false });
+      Object.assign(ctx, { maxAttempts: ctx.maxAttempts + attempts });
   }
   ctx.step = checked("ctx.step", THREE, ctx.step);
   ctx.currentStep = checked("ctx.currentStep", [], ctx.currentStep);
@@ -152,6 +155,7 @@ export function createContext(facts: AttemptFacts, given: ContextParts): Handler
     const get = () => parents ??= parseValue(text, bigint);
     defineGetter(ctx, "parents", get);
   }
+  defineGetter(ctx, "isLastAttempt", isLastAttempt);
   defineGetter(ctx, "lastCheckpoint", lastCheckpoint);
   defineGetter(ctx, "signal", signal);
   return ctx as PlainContext & HandlerContext;
@@ -167,7 +171,7 @@ export function attemptOf(
 /** The handler has thrown `error`. If that has ended a step's own retries, this was the job's last attempt. */
 export function noteThrown(ctx: HandlerContext, error: unknown): void {
   const { errors } = (ctx as HandlerContext & PlainContext)[ATTEMPT].steps;
-  if (errors.isSpent(error)) Reflect.set(ctx, "isLastAttempt", true);
+  if (errors.isSpent(error)) Reflect.defineProperty(ctx, "isLastAttempt", { value: true });
 }
 
 /** 0 to 100, without rounding errors. Undefined: no number. */

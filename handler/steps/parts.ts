@@ -33,7 +33,10 @@ export interface Backoff {
 
 /** What steps need of the rest of their attempt. */
 export interface StepHost
-  extends DeliveryHost, ValueLimit, Pick<RunningParts, "graceMs" | "timeLeftMs" | "neighbours"> {
+  extends
+    DeliveryHost,
+    ValueLimit,
+    Pick<RunningParts, "graceMs" | "timeoutAtMs" | "nowMs" | "neighbours"> {
   readonly checkpoints: {
     readonly batches: StoredBatches | undefined;
     readonly hasResumed: boolean;

@@ -38,8 +38,9 @@ export interface RunningParts {
   readonly log: (line: string) => void;
   readonly after: (ms: number, run: () => void) => () => void;
   readonly graceMs: number;
-  /** Until the job's timeout; infinite without one. */
-  readonly timeLeftMs: () => number;
+  /** When the attempt times out, unless it makes progress before; infinite: never. */
+  readonly timeoutAtMs: () => number;
+  readonly nowMs: () => number;
   readonly neighbours: Neighbours | undefined;
 }
 
@@ -133,15 +134,14 @@ export class RunningSteps {
    * a timer of the handler's own may have given up on it, so it gets only the grace period.
    */
   finish({ isRethrown }: { readonly isRethrown: boolean }): Promise<unknown> | undefined {
-    const { graceMs, timeLeftMs } = this.#parts;
     const wanted = this.#running.filter((one) => !one.hasUndo && !one.listeners.hasLostRace);
     this.#noteWait(wanted);
     if (wanted.length === 0) return this.settled("undoable");
     const isPatient = isRethrown || wanted.some((one) => one.failuresBefore < this.#failures);
     const ended = Promise.all(wanted.map(({ ended }) => ended));
-    const roomMs = Math.max(0, PART_OF_TIME_LEFT * timeLeftMs());
-    const patientMs = roomMs === Infinity ? AFTER_FAILURE_MS : roomMs;
-    const limited = this.#atMost(isPatient ? patientMs : Math.min(graceMs, roomMs), ended);
+    const limited = isPatient
+      ? this.#untilNearTimeout(ended)
+      : this.#atMost(Math.min(this.#parts.graceMs, this.#roomMs), ended);
     return limited.then(() => this.settled("undoable")).then(() =>
       this.logLeftBehind(wanted.map(({ scope }) => scope))
     );
@@ -171,6 +171,23 @@ export class RunningSteps {
     if (this.#neighbours) this.#neighbours.steps -= this.#running.length;
     this.#neighbours = undefined;
     if (this.#timers.size > 0) this.#timers.forEach((cancel) => cancel());
+  }
+
+  get #roomMs(): number {
+    const { timeoutAtMs, nowMs } = this.#parts;
+    return Math.max(0, PART_OF_TIME_LEFT * (timeoutAtMs() - nowMs()));
+  }
+
+  /** Waits for `work` until shortly before the attempt's timeout, which progress may put off meanwhile. */
+  async #untilNearTimeout(work: Promise<unknown>): Promise<void> {
+    const { timeoutAtMs, signal } = this.#parts;
+    let hasEnded = false;
+    const ended = work.then(() => hasEnded = true);
+    let atMs: number;
+    do {
+      atMs = timeoutAtMs();
+      await this.#atMost(atMs === Infinity ? AFTER_FAILURE_MS : this.#roomMs, ended);
+    } while (!hasEnded && !signal.aborted && timeoutAtMs() > atMs);
   }
 
   #atMost(ms: number, work: Promise<unknown>): Promise<void> {

@@ -26,6 +26,8 @@ interface Place {
   readonly turn: number;
   readonly tries: number;
   readonly order: CallOrder;
+  /** Only for a step with its own retries. */
+  readonly isLastTry?: boolean | undefined;
   readonly keepsLateResult?: boolean | undefined;
   /** Of the step's promise. */
   readonly listeners?: Listeners;
@@ -85,6 +87,8 @@ export class StepScope {
   /** It, or a step inside it, has emitted. An inner step may have done so in an earlier attempt. */
   hasChunks = false;
   readonly hearing = new Hearing();
+  /** Undefined: neither it nor a step around it has its own retries. */
+  readonly isLastTry: boolean | undefined;
   readonly keepsLateResult: boolean;
   /** It has read where an earlier try stopped. */
   resumes = false;
@@ -100,9 +104,11 @@ export class StepScope {
   #signal: AbortSignal | undefined;
 
   constructor(
-    { owner, outer, name, turn, tries, order, listeners, keepsLateResult = false }: Place,
+    { owner, outer, name, turn, tries, order, listeners, isLastTry, keepsLateResult = false }:
+      Place,
   ) {
     this.keepsLateResult = keepsLateResult;
+    this.isLastTry = isLastTry ?? outer?.isLastTry;
     this.order = order;
     this.#owner = owner;
     this.outer = outer;

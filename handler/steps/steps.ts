@@ -448,6 +448,7 @@ export class Steps {
         turn,
         tries: ++tries,
         order: call.order,
+        isLastTry: call.retry && failures + 1 >= call.retry.policy.attempts,
         keepsLateResult: call.keepsLateResult,
         listeners,
       });
@@ -536,6 +537,8 @@ export class Steps {
         this.errors.add({ ...thrown, stored: "yes", isSpent: true });
         throw error;
       }
+      // This error may end the attempt, so the steps that were called before, and wait for the replay, begin first.
+      if (outer === undefined && deliveries.isReplayAwaited) await deliveries.replayed();
       ended();
       this.scope?.submitted.push(...scope.submitted);
       const position = await deliveries.afterAll(outer === undefined ? scope.id : undefined);
@@ -553,13 +556,15 @@ export class Steps {
   }
 
   #newRunning(): RunningSteps {
-    const { signal, lost: log, host: { after, graceMs, timeLeftMs, neighbours } } = this.#parts;
+    const { signal, lost: log, host } = this.#parts;
+    const { after, graceMs, neighbours } = host;
     const running = new RunningSteps({
       signal: signal(),
       log,
       after,
       graceMs,
-      timeLeftMs,
+      timeoutAtMs: () => host.timeoutAtMs(),
+      nowMs: () => host.nowMs(),
       neighbours,
     });
     if (this.deliveries.isOver) running.close();

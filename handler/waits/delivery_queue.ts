@@ -124,6 +124,11 @@ export class DeliveryQueue implements Watcher {
     return this.working + this.#requests + this.#queue.length === 0;
   }
 
+  /** Someone waits for {@link replayed}. */
+  get isReplayAwaited(): boolean {
+    return this.#whenReplayed.length > 0;
+  }
+
   /** Tells whether the handler has got only results before `position` so far. */
   isBefore(position: number): boolean {
     return this.#reached < position;

@@ -21,7 +21,7 @@ type Attempt struct {
 	ConcurrencyKey string    // the job's, or ""
 	Number         int       // 1 for the first attempt
 	MaxAttempts    int       // the number of the last attempt that the retry rules allow; it grows when a step that had failed succeeds
-	IsLastAttempt  bool      // no retry follows if it fails; an error that isn't retried fails the job earlier
+	IsLastAttempt  bool      // no retry follows if it fails or, in a step with Retry, this try; an error that isn't retried fails the job earlier
 	IdempotencyKey string    // for services that deduplicate; the same in every attempt, until steps are undone
 	Fence          int64     // grows with every attempt, for storage that rejects outdated writers
 	ScheduledFor   time.Time // when the job was due
@@ -51,7 +51,7 @@ func AttemptOf(ctx context.Context) Attempt {
 		ConcurrencyKey: a.ConcurrencyKey,
 		Number:         a.Attempt,
 		MaxAttempts:    a.maxAttempts(),
-		IsLastAttempt:  a.Attempt >= a.maxAttempts() || a.isOutOfTries.Load(),
+		IsLastAttempt:  a.isLastAttempt(stepIn(ctx)),
 		IdempotencyKey: a.IdempotencyKey,
 		Fence:          a.Fence,
 		ScheduledFor:   time.UnixMilli(a.ScheduledForMs),

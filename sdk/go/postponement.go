@@ -123,8 +123,8 @@ func (a *attempt) awaitNeighbours(step *runningStep) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.postponementBeside(step) != nil {
-		a.awaitSteps(func(other *runningStep) bool {
+		a.awaitStepsInTime(func(other *runningStep) bool {
 			return other.outer == step.outer && (other.isWorking || other.outer != nil) && a.ctx.Err() == nil
-		}, a.finishingLimit(time.Now(), true))
+		}, true)
 	}
 }

@@ -31,10 +31,20 @@ func (a *attempt) finishSteps() {
 		return
 	}
 	isPatient := a.returnsStepError.Load() || slices.ContainsFunc(a.running, func(step *runningStep) bool { return step.sawFailure })
-	limit := a.finishingLimit(time.Now(), isPatient)
-	a.awaitSteps(func(step *runningStep) bool { return !step.from.inStep && step.undo == nil }, limit)
+	a.awaitStepsInTime(func(step *runningStep) bool { return !step.from.inStep && step.undo == nil }, isPatient)
 	a.awaitUndoableSteps()
 	a.logStepsLeftBehind()
+}
+
+// awaitStepsInTime waits until the finishingLimit. Progress puts the idle timeout off, and so a patient wait's limit.
+func (a *attempt) awaitStepsInTime(matters func(*runningStep) bool, isPatient bool) {
+	for {
+		before, _ := a.deadline()
+		a.awaitSteps(matters, a.finishingLimit(time.Now(), isPatient))
+		if after, _ := a.deadline(); !isPatient || a.ctx.Err() != nil || !after.After(before) {
+			return
+		}
+	}
 }
 
 // finishingLimit ends the wait before the job's timeout, which would replace the handler's error.

@@ -81,10 +81,26 @@ func (a *attempt) failTry(step *runningStep, err error) reportBody {
 	return body
 }
 
-// hasTimeFor tells whether a backoff is short, and ends within the first half of the attempt's timeout.
+// hasTimeFor tells whether a backoff is short, ends within the first half of the attempt's timeout, and leaves the
+// next try nearly all of the idle timeout.
 func (a *attempt) hasTimeFor(backoff time.Duration) bool {
-	deadline, ok := a.deadline()
+	if a.idle != nil && backoff > a.idle.length/10 {
+		return false
+	}
+	deadline, ok := a.ctx.Deadline()
 	return backoff <= longBackoff && (!ok || millis(time.Until(deadline)-backoff) >= a.TimeoutMs/2)
+}
+
+// isLastAttempt tells whether no retry follows an error in this step, which is nil outside of steps.
+func (a *attempt) isLastAttempt(step *runningStep) bool {
+	for ; step != nil; step = step.outer {
+		if step.retry != nil {
+			a.mu.Lock()
+			defer a.mu.Unlock()
+			return step.failures+1 >= cmp.Or(step.retry.Attempts, retryAttempts)
+		}
+	}
+	return a.Attempt >= a.maxAttempts() || a.isOutOfTries.Load()
 }
 
 // continueTries prepares the try that follows a stored one. The caller holds a.mu.

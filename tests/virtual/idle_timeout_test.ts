@@ -270,3 +270,43 @@ Deno.test("PATCH changes or removes the idleTimeout of a waiting job, and otherw
     assert.match(error?.message ?? state, wanted);
   }
 });
+
+Deno.test("a step that makes progress is waited for beside one that fails or postpones, and one that hangs is not", async () => {
+  const setbacks = [() => Promise.reject(new Error("down")), "postpone"] as const;
+  for (const setback of setbacks) {
+    for (
+      const [hangs, ran] of [[false, "export other other"], [true, "export other export other"]]
+    ) {
+      const calls: string[] = [];
+      const isFirst = (name: string) => calls.push(name) === calls.indexOf(name) + 1;
+      const { pass, job } = await start((ctx, sleep) =>
+        Promise.all([
+          ctx.step("export", async () => {
+            const isFirstTry = isFirst("export");
+            for (let page = 1; page <= 20; page++) await sleep(2_000), await ctx.progress(page);
+            if (hangs && isFirstTry) await new Promise(() => {});
+          }),
+          ctx.step("other", () => {
+            if (isFirst("other")) return setback === "postpone" ? ctx.postpone("1s") : setback();
+          }),
+        ]), { handler: { idleTimeout: "5s", retry: { attempts: 2 } } });
+      await pass(5 * MINUTE_MS);
+      const { state, attempts } = await job();
+      assert.deepEqual([state, calls.join(" ")], ["completed", ran]);
+      assert.notEqual(attempts![0]!.outcome, "timeout");
+    }
+  }
+});
+
+Deno.test("a step's backoff leaves the next try its time", async () => {
+  let tries = 0;
+  const { pass, job } = await start((ctx, sleep) =>
+    ctx.step("flaky", async () => {
+      await sleep(8_000);
+      if (++tries < 3) throw new Error("not yet");
+    }, { retry: { base: "4s", backoff: "fixed", jitter: 0 } }), {
+    handler: { idleTimeout: "10s" },
+  });
+  await pass(MINUTE_MS);
+  assert.deepEqual([(await job()).state, tries], ["completed", 3]);
+});

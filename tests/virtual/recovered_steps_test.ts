@@ -76,6 +76,41 @@ Deno.test("a step has no more than all attempts, also beside steps that recover"
   assert.deepEqual([job.state, always.calls.get(2)], ["failed", 3]);
 });
 
+Deno.test("a step that throws at once keeps no other branch's failed step from its retry", async () => {
+  const [once, twice] = [flaky(1), flaky(2)];
+  const { job } = await jobOf((ctx) =>
+    Promise.all([
+      ctx.step("a1", twice("a1")).then(() => ctx.step("a2", twice("a2"))),
+      ctx.step("b1", once("b1")).then(() => ctx.step("b2", twice("b2"))),
+    ])
+  );
+  assert.deepEqual([job.state, job.error], ["completed", null]);
+});
+
+Deno.test("inside a step with its own retry, isLastAttempt tells of the step's last try", async () => {
+  for (const [attempts, base] of [[1, "1s"], [3, "1s"], [3, "1m"]] as const) {
+    const seen: string[] = [];
+    await jobOf(async (ctx) => {
+      const look = (where: string) => void seen.push(`${where} ${ctx.isLastAttempt}`);
+      await ctx.step("plain", () => look("plain"));
+      await ctx.step("retried", async () => {
+        look("try");
+        if (!ctx.isLastAttempt) broken();
+        await ctx.step("inner", () => look("inner"));
+      }, { retry: { attempts: 2, base } });
+      look("after");
+    }, { retry: { attempts } });
+    const ofJob = attempts === 1;
+    assert.deepEqual(seen, [
+      `plain ${ofJob}`,
+      "try false",
+      "try true",
+      "inner true",
+      `after ${ofJob}`,
+    ]);
+  }
+});
+
 Deno.test("inner steps recover one by one, and errors that were caught hold nothing back", async () => {
   const step = flaky(2);
   const { job } = await jobOf(async (ctx) => {

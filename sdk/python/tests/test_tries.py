@@ -76,6 +76,43 @@ def test_only_a_short_backoff_waits_in_place(
     assert caplog.text.count('of the step "pay" failed') == 2
 
 
+@pytest.mark.parametrize(("seconds", "starts"), [(1, 1), (4, 2)])
+def test_a_backoff_in_place_leaves_the_next_try_its_idle_timeout(seconds: int, starts: int) -> None:
+    began: list[int] = []
+    backoff = timedelta(seconds=seconds)
+
+    @orrery.handler
+    def pay(ctx: orrery.Context, _: None) -> None:
+        began.append(ctx.attempt)
+        ctx.step("pay", lambda: 1 / 0, retry={"attempts": 2, "base": backoff, "jitter": 0})
+
+    with TestNode(idle_timeout="10s") as node:
+        assert node.client.submit(pay, None).wait().state == "failed"
+    assert len(began) == starts
+
+
+@pytest.mark.parametrize("base", ["1s", "1h"])
+@pytest.mark.parametrize("attempts", [1, 3])
+def test_a_step_with_retry_learns_of_its_last_try(attempts: int, base: str) -> None:
+    seen: list[bool] = []
+
+    def handle(ctx: orrery.Context, _: None) -> None:
+        def pay() -> None:
+            seen.append(ctx.is_last_attempt)
+            if not ctx.is_last_attempt:
+                raise OSError("down")
+            ctx.step("inner", lambda: seen.append(ctx.is_last_attempt))
+
+        ctx.step("pay", pay, retry={"attempts": 2, "base": base})
+        seen.append(ctx.is_last_attempt)
+
+    with TestNode() as node:
+        node.client.submit(
+            orrery.handler("test", retry={"attempts": attempts})(handle), None
+        ).wait()
+    assert seen == [False, True, True, attempts == 1]
+
+
 @pytest.mark.parametrize("is_async", [False, True])
 def test_a_timeout_ends_a_try_and_a_kept_late_result_counts(is_async: bool) -> None:
     ignored: list[list[type[BaseException]]] = [[BaseException], []]

@@ -2,6 +2,7 @@
 
 import asyncio
 import threading
+import time
 from typing import Any
 
 import pytest
@@ -34,6 +35,27 @@ def test_a_neighbour_may_take_longer_than_the_grace(
 
     async def run(ctx: orrery.AsyncContext, _: None) -> None:
         await join([ctx.step("ann", send, **options), ctx.step("bob", refused_once, ctx, effects)])
+
+    result_of(shared_rig.start_async(run))
+    assert effects == ["ann", "bob", "bob"]
+
+
+@pytest.mark.parametrize("join", JOINS)
+def test_a_neighbour_is_waited_for_while_it_makes_progress(
+    shared_rig: Rig, effects: Effects, monkeypatch: pytest.MonkeyPatch, join: Any
+) -> None:
+    # The idle timeout keeps beginning anew, and the wait for a part of it takes 36 ms.
+    monkeypatch.setattr(
+        "orrery._handler.attempt.Attempt.time_at_part", lambda *_: time.monotonic() + 3600
+    )
+    monkeypatch.setattr("orrery._handler.replay.running_steps._PART_OF_TIME_LEFT", 1e-5)
+
+    async def send() -> None:
+        effects.do("ann")
+        await asyncio.sleep(0.3)
+
+    async def run(ctx: orrery.AsyncContext, _: None) -> None:
+        await join([ctx.step("ann", send), ctx.step("bob", refused_once, ctx, effects)])
 
     result_of(shared_rig.start_async(run))
     assert effects == ["ann", "bob", "bob"]

@@ -159,9 +159,9 @@ class RetryPolicy:
         rules = _fields(option, RETRY_RULES, "retry", '{"attempts": 5}')
         if "exhausted" in rules:
             raise ValueError("a step can't be held by itself: give exhausted to its handler or job")
-        self._attempts = _number(rules, "attempts", 3, 1, 100)
-        if self._attempts % 1:
-            raise ValueError(f"retry.attempts must be a whole number, not {self._attempts!r}")
+        self.attempts = _number(rules, "attempts", 3, 1, 100)
+        if self.attempts % 1:
+            raise ValueError(f"retry.attempts must be a whole number, not {self.attempts!r}")
         if (backoff := rules.get("backoff", "exponential")) not in ("exponential", "fixed"):
             raise ValueError(f'retry.backoff must be "exponential" or "fixed", not {backoff!r}')
         factor = _number(rules, "factor", 2, 1, 100)
@@ -182,7 +182,7 @@ class RetryPolicy:
         """The delay after so many failures, the last with this report. `None`: no try follows."""
         names = {failed["error"]["name"], *failed["error"].get("bases", ())}
         is_listed = not names & self._not_on and (not self._on or names & self._on)
-        if failed.get("retryable") is False or not is_listed or failures >= self._attempts:
+        if failed.get("retryable") is False or not is_listed or failures >= self.attempts:
             return None
         if "retryAfterMs" in failed:
             return int(min(failed["retryAfterMs"], _RETRY_AFTER_MS_MAX))

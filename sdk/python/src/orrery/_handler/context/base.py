@@ -101,7 +101,10 @@ class BaseContext:
 
     @property
     def is_last_attempt(self) -> bool:
-        """True if no attempt is left, should this one fail."""
+        """True if no attempt is left should this one fail; in a step with `retry`, no try."""
+        for step in () if (within := current_step.get()) is None else within.outwards():
+            if step.retry is not None:
+                return step.failures + 1 >= step.retry.attempts
         return self.attempt >= self.max_attempts or self._attempt.is_spent
 
     @property

@@ -85,6 +85,9 @@ class ShieldedTry:
         return True
 
     def _give_up(self) -> None:
+        if (seconds := self._steps.seconds_gained()) > 0:
+            self._timer = self._task.get_loop().call_later(seconds, self._give_up)
+            return
         if not self._step.has_returned:
             self._steps.explain_left_behind(self._step)
         self._owes_cancellation = False

@@ -27,6 +27,8 @@ class RunningSteps:
         self._attempt = attempt
         self._ends: dict[Step, Future[Verdict]] = {}
         self._timer: threading.Timer | None = None
+        self._timeout_at = math.inf
+        """The attempt's timeout when `deadline` was taken from it."""
 
     def __iter__(self) -> Iterator[Step]:
         return iter(list(self._ends))
@@ -79,6 +81,8 @@ class RunningSteps:
 
         def leave_behind() -> None:
             with self._attempt.lock:
+                if self._ends and (seconds := self.seconds_gained()) > 0:
+                    return start_timer(seconds)
                 left = [step for step in self if step.undo is None and not step.has_returned]
                 for step in left:
                     self.explain_left_behind(step)
@@ -86,20 +90,36 @@ class RunningSteps:
                     self.remove(step)
                 then()
 
+        def start_timer(seconds: float) -> None:
+            self._timer = threading.Timer(seconds, leave_behind)
+            self._timer.daemon = True
+            self._timer.start()
+
         attempt = self._attempt
+        if self._timer is not None:
+            return
         if not is_cut_short:
             seconds = attempt.handler.grace_seconds
         elif attempt.seconds_left == math.inf:
             seconds = _SECONDS_WITHOUT_TIMEOUT
         elif attempt.is_postponed:
+            self._timeout_at = attempt.time_at_part(1)
             seconds = _PART_OF_TIME_LEFT * attempt.seconds_left
         else:
             return
-        if self._timer is None:
-            self.deadline = time.monotonic() + seconds
-            self._timer = threading.Timer(seconds, leave_behind)
-            self._timer.daemon = True
-            self._timer.start()
+        self.deadline = time.monotonic() + seconds
+        start_timer(seconds)
+
+    def seconds_gained(self) -> float:
+        """How much longer a postponed job waits, because progress has put its idle timeout off."""
+        with self._attempt.lock:
+            if self._timeout_at == math.inf:
+                return 0
+            now, timeout_at = time.monotonic(), self._attempt.time_at_part(1)
+            if timeout_at > self._timeout_at:
+                self._timeout_at = timeout_at
+                self.deadline = now + _PART_OF_TIME_LEFT * (timeout_at - now)
+            return self.deadline - now
 
     def explain_left_behind(self, step: Step) -> None:
         self._attempt.explain_once(

@@ -7,6 +7,7 @@ each try of it in `running`.
 from __future__ import annotations
 
 import asyncio
+import math
 import time
 from collections.abc import Callable, Iterator
 from concurrent.futures import Future
@@ -403,6 +404,8 @@ class Steps:
     def _waits_in_place(self, step: Step, delay_ms: int) -> bool:
         if delay_ms > _IN_PLACE_MS_MAX or step.calls or step.inner:  # These need a replay anyway.
             return False
+        if delay_ms > self._attempt.data.get("idleTimeoutMs", math.inf) / 10:
+            return False  # The next try needs that time.
         return time.monotonic() + delay_ms / 1000 <= self._attempt.time_at_part(0.5)
 
     def _undo_report(self, step: Step, result: object, text: str | None) -> dict[str, Any] | None:
