@@ -7,6 +7,7 @@ import https from "node:https";
 import type { AddressInfo, Server, Socket } from "node:net";
 import { installHandlers } from "../../bench/packages/project.ts";
 import { performExchange } from "../../runtime/http/http_request.ts";
+import { createClient, UnreachableError } from "../../sdk/typescript/client.ts";
 import { Authority } from "../support/authority.ts";
 import { runCli } from "../support/cli.ts";
 import { eventually } from "../support/eventually.ts";
@@ -258,6 +259,25 @@ Deno.test("the command line sends a write once", async () => {
     service.requests.map(({ url }) => url),
     ["/jobs/counts", "/schedule/a/trigger", "/jobs/counts", "/schedule/a"],
   );
+});
+
+Deno.test("the client sends a write once that isn't safe to repeat", async () => {
+  using service = new Service();
+  const url = await service.listen("http", http.createServer(service.answer));
+  const [healthy, broken] = [url, `${url}/drop`].map((url) => createClient({ url, attempts: 1 }));
+  const writes = {
+    "/job/a/retry": () => broken!.job("a").retry({ fromStart: true }),
+    "/schedule/a/trigger": () => broken!.schedules.trigger("a"),
+    "/job": () => broken!.submit("a", null, { debounce: { key: "a", wait: "1s" } }),
+    "/job/a": () => broken!.job("a").cancel(),
+  };
+  const sent: Record<string, number> = {};
+  for (const [path, write] of Object.entries(writes)) {
+    await healthy!.counts().catch(() => {}); // leaves a used connection
+    await assert.rejects(write, UnreachableError);
+    sent[path] = service.to(`/drop${path}`).length;
+  }
+  assert.deepEqual(sent, { "/job/a/retry": 1, "/schedule/a/trigger": 1, "/job": 1, "/job/a": 1 });
 });
 
 Deno.test("the exchange of webhooks, alerts and http jobs sends a request once", async () => {

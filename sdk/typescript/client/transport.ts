@@ -9,6 +9,7 @@
  * client.T2. No redirect turns a change into a GET, whose answer would look like success.
  * client.T3. No redirect sends a change to another origin with credentials, which a `fetch` that was passed in may add.
  * client.T4. In Node, only HTTP/1.1 is used. With HTTP/2, a request that is given up leaves its dead connection to the next.
+ * client.T5. The runtime's own `fetch` doesn't repeat a request that `goesOnce`.
  * @module
  */
 
@@ -20,6 +21,8 @@ export interface HttpRequest {
   readonly body: string | undefined;
   /** Gets the body of a successful response piece by piece; the response's `text` is then empty. */
   readonly onText: ((text: string) => void) | undefined;
+  /** A repetition that the client doesn't know of could have a second effect, or be refused for the first. */
+  readonly goesOnce?: boolean;
 }
 
 /** What a response has before its body. */
@@ -71,9 +74,22 @@ export async function keepingMethod(
   }
 }
 
+let unpooled: unknown;
+
+/** Deno and Bun send a request again when a connection breaks that was used before. These options take a new one. */
+function onNewConnection({ method, headers }: HttpRequest, given?: typeof fetch): object {
+  if ("Bun" in globalThis) return method === "DELETE" ? { keepalive: false } : {};
+  if (given !== undefined) return {}; // It may have an HTTP client of its own.
+  const { Deno } = globalThis as { Deno?: { createHttpClient?(options: object): unknown } };
+  unpooled ??= Deno?.createHttpClient?.({ poolMaxIdlePerHost: 0 });
+  // The side that closes first can't use its port for a minute, so that is left to the server.
+  return unpooled ? { client: unpooled, headers: { ...headers, connection: "close" } } : {};
+}
+
 /** Sends with the given `fetch`, or else the global one. */
 export function fetchTransport(given?: typeof fetch): Transport {
-  return ({ url, method, headers, body, onText }) => {
+  return (request) => {
+    const { url, method, headers, body, onText, goesOnce } = request;
     const controller = new AbortController();
     const { signal } = controller;
     let reader: ReadableStreamDefaultReader<Uint8Array> | undefined;
@@ -82,8 +98,7 @@ export function fetchTransport(given?: typeof fetch): Transport {
         method,
         headers,
         ...(body !== undefined && { body }),
-        // Otherwise Bun repeats it unasked when a connection breaks, and a cancellation that has worked gets 409.
-        ...(method === "DELETE" && "Bun" in globalThis && { keepalive: false }),
+        ...(goesOnce && onNewConnection(request, given)), // (client.T5)
         signal,
       });
       const head = {
