@@ -9,7 +9,7 @@ import orrery
 from orrery.testing import TestNode
 
 
-def test_a_key_in_doubt_fails_the_job_before_its_step_runs() -> None:
+def test_a_key_in_doubt_stops_the_job_before_its_step_runs() -> None:
     paid: list[str] = []
 
     @orrery.handler

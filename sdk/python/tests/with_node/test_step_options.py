@@ -14,6 +14,7 @@ from rig import (
     Rig,
     TestNodeRig,
     failure_of,
+    mismatch_of,
     result_of,
     until,
     until_waiting,
@@ -54,6 +55,33 @@ def test_a_long_backoff_holds_no_slot_and_outlasts_the_worker(rig: Rig, effects:
     until_waiting(job, "pay (retry)")
     assert len(effects) == 3
     job.cancel()
+
+
+@pytest.mark.test_node(runs=False)
+@pytest.mark.parametrize("is_inner", [False, True])
+def test_a_keyword_in_doubt_holds_the_job_until_its_code_says_what_it_means(
+    rig: Rig, effects: Effects, is_inner: bool
+) -> None:
+    name: Any = "put"
+
+    def put(key: str) -> None:
+        effects.do(key)
+
+    async def run(ctx: orrery.AsyncContext, _: None) -> None:
+        await ctx.step("pay", effects.do, "pay", undo="record")
+        if is_inner:
+            own: Any = orrery.current_context()
+            await ctx.step("outer", lambda: own.step(name, put, key="raw"))
+        else:
+            await ctx.step(name, put, key="raw")
+
+    job = rig.start(run)
+    change, message = mismatch_of(job, cancels=False)
+    assert (change, "StepWith" in message, list(effects)) == (None, True, ["pay"])
+    name = orrery.StepWith("put")
+    job.retry()
+    result_of(job)
+    assert effects == ["pay", "raw"]
 
 
 def test_only_the_last_try_submits_and_inner_steps_run_once(rig: Rig, effects: Effects) -> None:

@@ -232,6 +232,11 @@ class StepHistory:
             turn += 1
         return turn
 
+    def has_stored(self, name: str, turn: int) -> bool:
+        """Whether this use has a stored result, or a try that another will follow."""
+        last = self.last_tries.get((name, turn))
+        return turn in self._results.get(name, {}) or (last is not None and _is_due(last))
+
     def use(self, name: str, outer: Step | None) -> Step:
         turn = self._turns[name] = self.next_turn(name)
         for around in () if outer is None else outer.outwards():

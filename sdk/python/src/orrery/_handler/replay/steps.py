@@ -83,9 +83,7 @@ class Steps:
         attempt = self._attempt
         with attempt.lock:
             doubtful = doubtful_keyword(name, function, kwargs)
-            step = self._begin(*name_and_options(name, function, kwargs))
-            if doubtful is not None and step.line is None:  # A stored step has had its run.
-                raise self._refuse_keyword(step, doubtful)
+            step = self._begin(*name_and_options(name, function, kwargs), doubtful)
             use = self.errors.note_use("step", step.name, attempt.is_in_branch)
             if step.outer is None:
                 self.errors.note_begun(step, use)
@@ -299,7 +297,7 @@ class Steps:
             if decision.objection is not None or decision.staying is not None:
                 report["error"]["message"] += " (not retried: see the job's log)"
 
-    def _begin(self, name: str, options: dict[str, Any]) -> Step:
+    def _begin(self, name: str, options: dict[str, Any], doubtful: str | None) -> Step:
         attempt, outer = self._attempt, current_step.get()
         attempt.raise_if_suspended()
         timeout, key = options.pop("timeout", None), options.pop("key", None)
@@ -322,6 +320,8 @@ class Steps:
         if name in self.under_way and key_of(name) is None:
             message = f'two steps named "{name}" run at once. Give each a name or key of its own'
             change = None
+        if doubtful is not None and not self.history.has_stored(name, use.turn):
+            message, change = _keyword_in_doubt(name, doubtful), None
         if outer is not None:
             attempt.enforce(message, outer, change)
         elif message is not None:
@@ -344,14 +344,6 @@ class Steps:
             if is_cancellation(step.error):
                 step.position = None  # It never ended: the handler will cancel it again.
         return step
-
-    def _refuse_keyword(self, step: Step, keyword: str) -> Exception:
-        self.under_way.discard(step.name)
-        return self._refuse(
-            f'the step "{step.name}" and its function could both take `{keyword}`. In place of the'
-            f" step's name, write orrery.StepWith(name, {keyword}=…), or orrery.StepWith(name) if"
-            " the keyword is meant for the function"
-        )
 
     def _note_delivery(self, step: Step) -> None:
         if step.outer is None:
@@ -452,3 +444,11 @@ class Steps:
         self.unfinished.remove(finished)
         if self._waits.in_use:
             self._waits.on_change()
+
+
+def _keyword_in_doubt(name: str, keyword: str) -> str:
+    return (
+        f'the step "{name}" and its function could both take `{keyword}`. In place of the'
+        f" step's name, write orrery.StepWith(name, {keyword}=…), or orrery.StepWith(name) if"
+        " the keyword is meant for the function"
+    )
