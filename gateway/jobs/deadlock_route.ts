@@ -14,6 +14,10 @@ const requestSchema = z.strictObject({
   attempt: z.int().min(1).meta({ description: "The number of the attempt that waits." }),
   awaited: z.array(jobId).min(1).max(100)
     .meta({ description: "The jobs whose ends it waits for; of more than 100, the first ones." }),
+  mayGiveUp: z.boolean().optional().meta({
+    description: "The wait has a time limit, or is a polling loop. It is refused only for jobs " +
+      "that have inherited the job's `concurrencyKey`, and need its place under that key's limit.",
+  }),
 }).meta({ id: "DeadlockCheck" });
 
 const answerSchema = z.strictObject({
@@ -42,7 +46,8 @@ export function deadlockRoute(deadlocks: Pick<Deadlocks, "check">): Route {
       200: { description: "No deadlock is known", schema: answerSchema },
       409: { description: "None of the awaited jobs can end while this one waits" },
     },
-    handle: async ({ params: { id }, body: { attempt, awaited } }, { jobs, principal }) => {
+    handle: async ({ params: { id }, body }, { jobs, principal }) => {
+      const { attempt, awaited, mayGiveUp = false } = body;
       const record = await jobs.get(id);
       if (record === undefined) return missing("job", id);
       const { running } = record.job;
@@ -54,7 +59,10 @@ export function deadlockRoute(deadlocks: Pick<Deadlocks, "check">): Route {
       // A wait that counts can get another one refused, which a reader must not bring about.
       const counts = principal.scopes.has("write") || principal.scopes.has("work");
       const waiter = { id: actorId(id), job: record.job };
-      const why = await deadlocks.check(waiter, awaited.map((one) => actorId(one)), { counts });
+      const why = await deadlocks.check(waiter, awaited.map((one) => actorId(one)), {
+        counts,
+        mayGiveUp,
+      });
       return why === undefined ? { running: true } : new Problem("deadlock", why);
     },
   });

@@ -77,15 +77,19 @@ export class Deadlocks {
 
   /**
    * The handler of the running `job` awaits these jobs. Resolves with why they can never end, if so. Rejects with `Fault`.
-   * Without `counts`, the checks of other waits learn nothing of this one.
+   * Without `counts`, the checks of other waits learn nothing of this one. With `mayGiveUp`, only its place under the limit
+   * of its key counts, and only against jobs that have inherited the key: the program has never asked for that limit.
    */
   async check(
     { id, job }: { readonly id: ActorId; readonly job: JobState },
     awaited: readonly ActorId[],
-    { counts }: { readonly counts: boolean },
+    { counts, mayGiveUp }: { readonly counts: boolean; readonly mayGiveUp: boolean },
   ): Promise<string | undefined> {
     await this.#knowLimitsOf(job);
-    const waiter = { id, attempt: job.running!.number, awaited, holds: this.#placesOf(job) };
+    const ofKey = this.#limitsOf(job).filter(({ isOfKey }) => isOfKey).map(({ name }) => name);
+    if (mayGiveUp && (ofKey.length === 0 || !await this.#areHeirs(awaited, job))) return undefined;
+    const holds = mayGiveUp ? ofKey : this.#placesOf(job);
+    const waiter = { id, attempt: job.running!.number, awaited, holds, mayGiveUp };
     const entry = { waiter, untilMs: Infinity };
     if (counts) this.#waiters.set(id, entry);
     const check = this.#lastCheck.then(async () => {
@@ -98,10 +102,21 @@ export class Deadlocks {
     });
     this.#lastCheck = check.catch(() => {}); // (deadlock.DL2)
     const needs = await check;
-    return needs &&
-      `job ${id} waits for job ${awaited[0]}, which can't end without ${
-        needs.replace("its", "the waiting job's")
-      }. ${ADVICE}`;
+    if (needs === undefined) return undefined;
+    const isForHeirs = ofKey.length > 0 && (mayGiveUp || await this.#areHeirs(awaited, job));
+    return `job ${id} waits for job ${awaited[0]}, which can't end without ${
+      needs.replace("its", "the waiting job's")
+    }. ${USE_CALL} ${isForHeirs ? HEIRS_ADVICE : ADVICE}`;
+  }
+
+  /** Whether all these jobs can have inherited their key from `job`. An older one, such as its parent, can't. */
+  async #areHeirs(ids: readonly ActorId[], job: JobState): Promise<boolean> {
+    for (const id of ids) {
+      const one = ownJob(await this.#options.system.read(id), {});
+      if (one?.spec.keyOrigin !== "caller" || one.createdAtMs < job.createdAtMs) return false;
+      if (one.spec.concurrencyKey !== job.spec.concurrencyKey) return false;
+    }
+    return true;
   }
 
   #answer(): NodeAnswer {
@@ -180,7 +195,9 @@ export class Deadlocks {
     return tenantLimits.know(slots.tenantsOf(laneOf(queue, concurrencyKey)));
   }
 
-  #limitsOf({ spec: { queue, concurrencyKey } }: JobState): Room[] {
+  #limitsOf(
+    { spec: { queue, concurrencyKey } }: JobState,
+  ): (Room & { readonly isOfKey: boolean })[] {
     const [line, lane] = [laneOf(queue), laneOf(queue, concurrencyKey)];
     return this.#options.slots.limitsOf(lane).map(({ name, concurrency: size }) => {
       const whose = name === line
@@ -190,7 +207,8 @@ export class Deadlocks {
         : isTenantLane(name)
         ? "tenant"
         : "namespace";
-      return { name: `limit ${name}`, size, title: `the ${size} that its ${whose} allows` };
+      const title = `the ${size} that its ${whose} allows`;
+      return { name: `limit ${name}`, size, title, isOfKey: whose === "key" || whose === "tenant" };
     });
   }
 
@@ -230,7 +248,10 @@ export class Deadlocks {
   }
 }
 
-const ADVICE = "Use ctx.call (in Go, orrery.Call), which frees the job's slot while it waits. " +
+const USE_CALL = "Use ctx.call (in Go, orrery.Call), which frees the job's slot while it waits.";
+const HEIRS_ADVICE = "Or keep the awaited job from inheriting the key: in Python, submit it with " +
+  ".options(concurrency_key=orrery.NO_KEY)";
+const ADVICE =
   "A job with the same ordered or unique key can only run afterwards, so don't wait for it. " +
   "If the handler gives up this wait by itself, as in a race against a timer, give that limit to " +
   "the wait: in JavaScript `signal: AbortSignal.timeout(ms)`, in Python `timeout`, in Go a " +

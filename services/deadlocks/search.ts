@@ -22,6 +22,8 @@ export interface Waiter {
   readonly awaited: readonly ActorId[];
   /** The names of the rooms in which it has a place. */
   readonly holds: readonly string[];
+  /** It may end by itself. It only keeps jobs from its rooms, and whoever needs more of it may go on. */
+  readonly mayGiveUp: boolean;
 }
 
 /** Places for attempts: the slots of a node or worker, or what a limit allows. */
@@ -73,14 +75,15 @@ class Pass {
     return every(ids, (id) => this.#job(id, what));
   }
 
-  async #job(id: ActorId, what: string): Promise<Verdict> {
+  async #job(id: ActorId, what: string, isForRoom = false): Promise<Verdict> {
+    const waiter = (await this.scene.waiters()).find((one) => one.id === id);
+    if (waiter?.mayGiveUp && !isForRoom) return undefined;
     if (id === this.asker.id) return { needs: what };
     return await this.#once(id, async () => {
       const job = await this.scene.job(id);
       if (job === undefined || job.finishedAtMs !== null) return undefined;
       if (job.running === null) return await this.#blocked(id, job) ?? await this.#crowded(id, job);
       const { number, cancelling } = job.running;
-      const waiter = (await this.scene.waiters()).find((one) => one.id === id);
       if (waiter?.attempt !== number || cancelling) return undefined;
       return await this.all(waiter.awaited, "its result");
     });
@@ -117,7 +120,7 @@ class Pass {
         if (left < size) break;
         const isThere = (await this.scene.job(id))?.running?.number === attempt;
         const verdict = isThere &&
-          await this.#job(id, `its place among ${title}, all taken by handlers that wait`);
+          await this.#job(id, `its place among ${title}, all taken by handlers that wait`, true);
         if (verdict) needs = id === this.asker.id ? verdict.needs : needs ?? verdict.needs;
         else left--;
       }

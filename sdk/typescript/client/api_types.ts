@@ -3130,6 +3130,8 @@ export interface components {
             readonly attempt: number;
             /** @description The jobs whose ends it waits for; of more than 100, the first ones. */
             readonly awaited: readonly components["schemas"]["JobId"][];
+            /** @description The wait has a time limit, or is a polling loop. It is refused only for jobs that have inherited the job's `concurrencyKey`, and need its place under that key's limit. */
+            readonly mayGiveUp?: boolean;
         };
         readonly JobPage: {
             readonly jobs: readonly components["schemas"]["Job"][];

@@ -272,7 +272,7 @@ class AsyncJobHandle(Generic[R]):
 
     async def get(self) -> Job:
         """The job as it is now."""
-        return await self._client._run(self._calls.job("GET", self.id))
+        return await self._client._run(self._calls.get(self.id))
 
     async def wait(self, timeout: float | None = None) -> Job:
         """The job once it has finished in any way. Raises `TimeoutError` after `timeout` s."""

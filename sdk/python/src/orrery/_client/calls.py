@@ -34,7 +34,7 @@ from .._protocol.trace_context import may_refuse_trace, trace_header, untraced
 from .._values.durations import Duration, milliseconds
 from .._values.json_text import to_bytes, to_text
 from .batch_format import batch_item
-from .deadlock_checks import CheckedWait, awaiting
+from .deadlock_checks import CheckedWait, awaiting, note_poll
 from .error_keys import (
     age_of_given_id,
     key_for_id,
@@ -97,6 +97,14 @@ def check_deadlock(checks: CheckedWait) -> Call[None]:
         with contextlib.suppress(UnreachableError):
             checks.take((yield Request("POST", path, body, _CHECK_SECONDS_MAX, {})))
     checks.raise_refusal()
+
+
+def _check_polling(job_id: str) -> Call[None]:
+    """For a job that was found unfinished. A handler that keeps looking waits for it."""
+    if (since := note_poll(job_id)) is not None:
+        with awaiting(job_id, has_limit=True, began_at=since) as checks:
+            if checks is not None:
+                yield from check_deadlock(checks)
 
 
 @dataclass(frozen=True)
@@ -467,6 +475,12 @@ class Calls:
     def job(self, method: str, job_id: str, action: str = "", body: object = None) -> Call[Job]:
         return read_shown_job((yield from self.request(method, job_path(job_id) + action, body)))
 
+    def get(self, job_id: str) -> Call[Job]:
+        job = yield from self.job("GET", job_id)
+        if not job.finished:
+            yield from _check_polling(job_id)
+        return job
+
     def update(self, job_id: str, changes: Mapping[str, Any]) -> Call[Job]:
         return (yield from self.job("PATCH", job_id, body=for_api(changes)))
 
@@ -607,6 +621,7 @@ class Calls:
                 return job
             waited = time.monotonic() - began
             if timeout is not None and waited >= timeout:
+                yield from _check_polling(job_id)
                 raise TimeoutError(f"job {job_id} is still {job.state} after {timeout} s")
             pause = min(1, max(0.01, waited / 4))
             yield pause if timeout is None else min(pause, timeout - waited)

@@ -1,8 +1,9 @@
 """While a handler waits for the ends of jobs, asks a node whether they can end at all.
 
 The waits of one attempt share their checks. A check that fails changes nothing, so older nodes do
-no harm. None is sent while a wait has a time limit. A wait is checked at once only if it is known
-to hold up its handler, and otherwise after a minute (deadlock.DL3).
+no harm. A wait is checked at once only if it is known to hold up its handler, and otherwise after a
+minute (deadlock.DL3). A wait with a time limit, or a polling loop, may give up by itself. It is
+checked only in a job with a concurrency key, which the tasks that it submits inherit.
 """
 
 import asyncio
@@ -24,6 +25,9 @@ _FIRST_SECONDS = 0.1
 """Most waits are over before their first check."""
 _EVERY_SECONDS = 1.0
 _PATIENCE_SECONDS = 60.0
+_POLL_GAP_SECONDS_MAX = 31.0
+"""Reads of a job that are further apart are no polling loop."""
+_POLLED_MAX = 10_000
 _AWAITED_MAX = 100
 _DEADLOCK = "urn:orrery:problem:deadlock"
 
@@ -35,19 +39,23 @@ class _Waits:
         self.all: list[CheckedWait] = []
         self.due_at = 0.0
         """When the next check may be sent, in monotonic time."""
+        self.polled: dict[str, tuple[float, float]] = {}
+        """By a job's id: when the attempt first and last found it unfinished."""
         self.lock = threading.Lock()
 
 
 class CheckedWait:
     """One wait of a handler. Whichever of an attempt's waits finds a check due sends it."""
 
-    def __init__(self, attempt: Attempt, waits: _Waits, awaited: str, has_limit: bool) -> None:
+    def __init__(
+        self, attempt: Attempt, waits: _Waits, awaited: str, has_limit: bool, began_at: float
+    ) -> None:
         self.job_id: str = attempt.data["jobId"]
         self._attempt = attempt
         self._waits = waits
         self._awaited = awaited
         self._has_limit = has_limit
-        self._began_at = time.monotonic()
+        self._began_at = began_at
         self._look_at = self._began_at + _FIRST_SECONDS
         self._refusal: Any = None
         self._is_due = False
@@ -63,17 +71,19 @@ class CheckedWait:
 
     def due_body(self) -> bytes | None:
         """The check to send now, if any."""
-        now, waits = time.monotonic(), self._waits
+        now, waits, attempt = time.monotonic(), self._waits, self._attempt
         if self._refusal is not None or now < self._look_at:
             return None
         self._look_at = now + _EVERY_SECONDS
         self._look()
         with waits.lock:
-            if not self._is_due or now < waits.due_at or any(one._is_limited for one in waits.all):
+            may_give_up = any(one._is_limited for one in waits.all)
+            if not self._is_due or now < waits.due_at or (may_give_up and not _has_key(attempt)):
                 return None
             waits.due_at = now + _EVERY_SECONDS
             awaited = [one._awaited for one in waits.all[:_AWAITED_MAX]]
-        return to_bytes({"attempt": self._attempt.data["attempt"], "awaited": awaited})
+        check = {"attempt": attempt.data["attempt"], "awaited": awaited, "mayGiveUp": may_give_up}
+        return to_bytes(check)
 
     def take(self, response: Response) -> None:
         answer = response.body if isinstance(response.body, dict) else {}
@@ -104,14 +114,35 @@ class CheckedWait:
 _of_attempts: weakref.WeakKeyDictionary[Attempt, _Waits] = weakref.WeakKeyDictionary()
 
 
+def _has_key(attempt: Attempt) -> bool:
+    return bool(attempt.data.get("concurrencyKey"))
+
+
+def note_poll(job_id: str) -> float | None:
+    """The job was found unfinished. Returns since when its handler polls it, if for a minute."""
+    if (attempt := current_attempt.get()) is None or not _has_key(attempt):
+        return None
+    waits, now = _of_attempts.setdefault(attempt, _Waits()), time.monotonic()
+    with waits.lock:
+        first, last = waits.polled.pop(job_id, (now, now))
+        if now - last > _POLL_GAP_SECONDS_MAX:
+            first = now
+        waits.polled[job_id] = first, now
+        if len(waits.polled) > _POLLED_MAX:
+            del waits.polled[next(iter(waits.polled))]
+    return first if now - first >= _PATIENCE_SECONDS else None
+
+
 @contextmanager
-def awaiting(job_id: str, has_limit: bool) -> Iterator[CheckedWait | None]:
+def awaiting(
+    job_id: str, has_limit: bool, began_at: float | None = None
+) -> Iterator[CheckedWait | None]:
     """For a wait for the job's end. Outside of handlers it gives None."""
     if (attempt := current_attempt.get()) is None:
         yield None
         return
     waits = _of_attempts.setdefault(attempt, _Waits())
-    wait = CheckedWait(attempt, waits, job_id, has_limit)
+    wait = CheckedWait(attempt, waits, job_id, has_limit, began_at or time.monotonic())
     try:
         yield wait
     finally:

@@ -266,7 +266,7 @@ class JobHandle(Generic[R]):
 
     def get(self) -> Job:
         """The job as it is now."""
-        return self._client._run(self._calls.job("GET", self.id))
+        return self._client._run(self._calls.get(self.id))
 
     def wait(self, timeout: float | None = None) -> Job:
         """The job once it has finished in any way. Raises `TimeoutError` after `timeout` s."""

@@ -131,6 +131,8 @@ class Api:
                 return replay_verdict(self._find(report["token"]), report)
             case ["GET", "job", job_id]:
                 return parse(self._find(job_id).text())
+            case ["POST", "job", _, "deadlock-check"]:
+                return {"running": True}
             case ["GET", "job", job_id, "logs"]:
                 log = self._find(job_id).log
                 lines = [{"text": text} for text in log][int(query.get("after", 0)) :]
