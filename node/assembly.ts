@@ -27,6 +27,7 @@ import { BufferedFeed, feeding, type WritableJobFeed } from "../services/events/
 import { ClusterFeed } from "../services/events/cluster_feed_driver.ts";
 import type { QueueSettingsCache } from "../services/jobs/queue_settings_cache.ts";
 import { KeyCache } from "../services/keys/key_cache.ts";
+import type { AwaitObeyed } from "../services/limits/limit_changes_driver.ts";
 import type { TimedPauses } from "../services/pauses/timed_pauses_driver.ts";
 import { cooldownWarnings } from "../services/pauses/cooldown_warnings.ts";
 import { OPEN_GATE, type VersionGate } from "../services/versions/version_gate.ts";
@@ -37,7 +38,14 @@ import { NodeDeclarations } from "./declarations.ts";
 import { submissionsOf } from "./executor/submissions.ts";
 import type { Metrics } from "./metrics/metrics.ts";
 import { notificationsOf } from "./notifications.ts";
-import { applyQueues, makeSlots, queueCacheOf, quotasOf, warnOfOverrides } from "./queues.ts";
+import {
+  applyQueues,
+  makeSlots,
+  queueCacheOf,
+  queueChangesOf,
+  quotasOf,
+  warnOfOverrides,
+} from "./queues.ts";
 import { applyTenants } from "./tenants.ts";
 import type { TenantService } from "../services/tenants/tenant_service.ts";
 import type { NodeTraces } from "./traces/node_traces.ts";
@@ -86,6 +94,7 @@ export interface Assembly extends AssemblyOptions, NodeActors {
   readonly slots: Slots;
   readonly quotas: Quotas;
   readonly queues: QueueSettingsCache;
+  readonly awaitQueueObeyed: AwaitObeyed<string>;
   readonly timedPauses: TimedPauses;
   readonly tenants: TenantService;
   readonly keys: KeyCache;
@@ -221,6 +230,7 @@ export function assemble(options: AssemblyOptions): Assembly {
     host,
     gateways: cluster?.nodes.gateways(),
     slots,
+    awaitQueueObeyed: queueChangesOf(host, permits),
     timedPauses,
     tenants,
     keys,

@@ -29,6 +29,7 @@ import {
   QueueSettingsCache,
 } from "../services/jobs/queue_settings_cache.ts";
 import type { QueueSettings } from "../services/jobs/service.ts";
+import { type AwaitObeyed, limitChangesOf } from "../services/limits/limit_changes_driver.ts";
 import { TimedPauses } from "../services/pauses/timed_pauses_driver.ts";
 import type { Clock } from "../runtime/clock.ts";
 import type { Store } from "../runtime/store/port.ts";
@@ -119,6 +120,24 @@ export function applyQueues(
   host.register({ behaviour: timedPauseBehaviour });
   host.keep(timed.stored);
   return timed;
+}
+
+/** Returns what waits until all nodes obey the stored settings of a queue, by its name. Before the runtime's start. */
+export function queueChangesOf(
+  { clock, nodes }: Pick<ActorHost, "clock" | "nodes">,
+  permits: PermitsDriver,
+): AwaitObeyed<string> {
+  const apply = async (queue: string) => {
+    const line = laneOf(queue);
+    const lanes = permits.lanesIn(line);
+    permits.called(line, lanes.map((lane) => lane.slice(line.length + 1)));
+    await Promise.all(lanes.map((lane) => permits.confirmed(lane)));
+    return lanes.length > 0;
+  };
+  const awaitObeyed = limitChangesOf({ clock, nodes, channel: "queue/changed", apply });
+  return async (queue, settingsAreKnown) => {
+    await (nodes.isAlone ? settingsAreKnown : awaitObeyed(queue, settingsAreKnown));
+  };
 }
 
 /** Applies one queue's settings, of this version. */

@@ -82,6 +82,7 @@ function basicServices(options: ServicesOptions): BasicServices {
       feed,
       queues,
       quotas,
+      awaitQueueObeyed: options.awaitQueueObeyed,
       receipts: options.receipts,
       handlers,
       missing,

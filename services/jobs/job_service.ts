@@ -106,6 +106,8 @@ import { refusalOfChild, refusalOfStanding, Standings } from "./standing.ts";
 import { prepareAmendment } from "./amendment.ts";
 import { amendOutsideCircles } from "./awaited_parents.ts";
 import { retakeUniqueKey } from "./unique_retry.ts";
+import { isQueuePattern } from "../../actors/queue/pauses.ts";
+import type { AwaitObeyed } from "../limits/limit_changes_driver.ts";
 import { NEEDS_UPGRADE, type VersionGate } from "../versions/version_gate.ts";
 
 /** What the service needs of the node. */
@@ -120,6 +122,8 @@ export interface JobServiceDeps extends SubmissionDeps {
     name: string,
     namespaces: readonly string[] | null,
   ) => RetryRules | undefined;
+  /** Absent: no limiter counts the queues' jobs. */
+  readonly awaitQueueObeyed?: AwaitObeyed<string> | undefined;
   readonly waitCauses: Pick<WaitCauses, "here" | "elsewhere">;
   /** Says why handlers are missing, as it is when this is called. */
   readonly missing: () => NonNullable<RecordContext["explainMissingHandler"]>;
@@ -633,7 +637,10 @@ class Jobs implements JobService {
     const committed = decodeQueue(outcome.snapshot);
     const { version } = outcome.snapshot;
     const { everywhere } = this.#deps.queues.stored.publish({ settings: committed, version });
-    if (settings.pauseChange !== undefined) await everywhere();
+    const { awaitQueueObeyed } = this.#deps;
+    const known = everywhere();
+    const mayChangeLimits = settings.only !== "pause" && !isQueuePattern(name);
+    await (mayChangeLimits && awaitQueueObeyed ? awaitQueueObeyed(name, known) : known);
     return this.#deps.queues.inForce(committed);
   }
 

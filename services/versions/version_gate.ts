@@ -29,9 +29,13 @@ export class VersionGate {
 
   /** All features have the same answer. The name makes the compiler find each use when its row is removed. */
   allows(_feature: FeatureName): boolean {
-    return this.others()?.every(({ version }) => version !== null && !isOlder(version, RELEASE)) ??
-      false;
+    return this.others()?.every(({ version }) => isUpgraded(version)) ?? false;
   }
+}
+
+/** Tells whether a node of this version has the features of the release in development. */
+export function isUpgraded(version: string | null): boolean {
+  return version !== null && !isOlder(version, RELEASE);
 }
 
 /** Patch releases add no features. */

@@ -5,7 +5,7 @@
 import { type RunLimits, UNLIMITED } from "../../actors/limiter/limits.ts";
 import type { Span } from "./history.ts";
 
-/** A change takes effect "within two seconds, rarely five", counted from the end of any fault that holds it up, ms. */
+/** A change takes "about five seconds" at most, counted from the end of any fault that holds it up, ms. */
 const SPREAD_MS = 5_500;
 
 /** The number of a concurrency or a rate. */

@@ -70,10 +70,10 @@ export class VirtualCluster {
     return cluster;
   }
 
-  startNode(at: number): void {
+  startNode(at: number, version = VERSION): void {
     const names = [..."abc".slice(0, this.size)];
     const node = names[at] as NodeName;
-    const boot = instanceId(`${node}${++this.#boots}`, VERSION);
+    const boot = instanceId(`${node}${++this.#boots}`, version);
     this.nodes[at] = new WholeNode({
       claimant: { node, boot },
       time: this.time,
