@@ -262,6 +262,11 @@ export class AttemptWriter {
       .finally(() => this.#asking = null);
   }
 
+  /** A write has waited before it came here (dispatch.AW3). */
+  noteWaiting(): void {
+    this.#hasWaited = true;
+  }
+
   /** The attempt has ended: calls `report` with the outcome that its job should get (dispatch.AW3, dispatch.AW4). */
   end(outcome: AttemptOutcome, report: ReportEnd): void {
     const log = this.#takeLastLines(outcome);
@@ -416,7 +421,7 @@ const TIMED_OUT_WAITING: AttemptOutcome = {
   kind: "interrupted",
   error: {
     name: "AttemptInterrupted",
-    message: "the attempt timed out after it had to wait for the store",
+    message: "the attempt timed out after it had to wait for the store or for a node",
   },
 };
 

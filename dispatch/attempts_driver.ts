@@ -152,6 +152,8 @@ export interface Execution {
    * takes only messages that are signed with this instance (worker.L1).
    */
   readonly supervisor?: InstanceId;
+  /** One of its writes may have waited for this node to take the attempt over (dispatch.AW3). */
+  readonly hasWaitedForTakeover?: boolean;
   run(order: AttemptOrder): void;
   abort(token: string, reason: OrderedStopReason): void;
   /** The attempt has ended, perhaps before `run`. */
@@ -409,6 +411,7 @@ export class Attempts implements AttemptReports {
 
   #finish(attempt: Attempt, outcome: AttemptOutcome): void {
     const { writer } = attempt;
+    if (attempt.execution.hasWaitedForTakeover) writer?.noteWaiting();
     if (writer === undefined) this.#sendOutcome(attempt, outcome);
     else writer.end(outcome, (final, log) => this.#sendOutcome(attempt, final, log));
   }

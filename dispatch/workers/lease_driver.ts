@@ -166,6 +166,7 @@ export class Lease implements Execution {
   isHandedOut: boolean;
   /** The worker has shown that it has the attempt. */
   isReceived = false;
+  hasWaitedForTakeover = false;
   stop:
     | { readonly reason: "cancelled" | "timeout"; readonly deadline?: true; sinceMs: number }
     | undefined;
@@ -177,6 +178,8 @@ export class Lease implements Execution {
   #inquireAtMs = Infinity;
   /** Until when its answer may be unread or on its way (monotonic, ms). */
   #awaitedUntilMs = -Infinity;
+  /** A write that comes until then may have been sent to the node that had the attempt before (monotonic, ms). */
+  #resentUntilMs = -Infinity;
   /** When its answer was last known to be on its way (wall clock, ms). Absent: the answer is small. */
   #transfer: { seenAtMs: number } | undefined;
   /** The latest that it may have reported a step, a checkpoint, a cursor or its progress (wall clock, ms). */
@@ -283,6 +286,7 @@ export class Lease implements Execution {
 
   /** Its lease runs from now on. `handout`: by this node. */
   hold(nowMs: number, handout?: Handout): void {
+    if (this.state === "taking-over") this.#resentUntilMs = nowMs + this.terms.worker.leaseMs;
     this.state = "held";
     this.isHandedOut = true;
     this.#handout = handout;
@@ -340,8 +344,11 @@ export class Lease implements Execution {
 
   /** Applies a report of its worker while it is held. */
   report(report: Report, key: WorkerKey, answer: OnVerdict): void {
-    const { reports } = this.#host;
+    const { clock, reports } = this.#host;
     const attempt = this.order.key;
+    const isWrite = report.kind === "step" || report.kind === "checkpoint" ||
+      report.kind === "wait";
+    if (isWrite && clock.monotonicMs() <= this.#resentUntilMs) this.hasWaitedForTakeover = true;
     if (isProgress(report.kind === "wait" ? report.request : report)) this.#noteProgress();
     switch (report.kind) {
       case "end":

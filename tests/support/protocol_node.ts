@@ -36,7 +36,7 @@ const endless = defineJob({ name: "endless", run: () => new Promise<never>(() =>
 export async function protocolNode(
   config: Record<string, unknown> = {},
   handlers: readonly JobDefinition<never>[] = [],
-  parts: Pick<TestParts, "log" | "store"> = {},
+  parts: Pick<TestParts, "log" | "store" | "boot"> = {},
 ) {
   const world = makeWorld({
     ...parts,
