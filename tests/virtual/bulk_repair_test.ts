@@ -1,6 +1,7 @@
 /** A bulk rerun selects jobs by when their step ran, and says which refusals a repetition won't cure. */
 import assert from "node:assert/strict";
 import { rerunNode } from "../support/rerun_node.ts";
+import { fatal } from "../support/workflow_node.ts";
 
 function shop() {
   const terms = { taxMs: 0, shipMs: 0, fails: false };
@@ -191,3 +192,24 @@ for (const kind of ["child", "fan-out"]) {
     );
   });
 }
+
+Deno.test("the children of undone jobs don't count as refused, if they never ran that step", async () => {
+  let isDown = true;
+  const { start, orrery, pass } = rerunNode({}, ({ step }) => ({
+    charge: () => isDown && Promise.reject(fatal("down")),
+    async main(ctx) {
+      await step(ctx, "reserve", { undo: "undo" });
+      await step(ctx, "tax");
+      await ctx.call("charge", null);
+    },
+  }));
+  const job = await start();
+  isDown = false;
+  for (const flag of [" --dry-run", ""]) {
+    const { code, out } = await orrery(`retry-all --state failed --from-step reserve${flag}`);
+    assert.match(out, /0 refused\n1 left alone: they have not run that step/);
+    assert.equal(code, 0);
+  }
+  await pass("1s");
+  assert.equal((await job.get()).state, "completed");
+});

@@ -448,7 +448,7 @@ class BulkCall {
       refusalOfMixedList(id, job, this.request);
     if (refusal !== undefined) return refusal;
     const plan = command === "retry" ? await planner.of({ id, job }) : undefined;
-    if (plan !== undefined && "kind" in plan) return plan;
+    if (plan !== undefined && "kind" in plan) return await planner.needlessOf({ id, job }) ?? plan;
     const foreseen = (plan && this.#families.refusalOf(plan, plans)) ??
       (outlook?.skip ? undefined : await this.#dryRun?.take(id, job, this.#warnOfRerun));
     if (foreseen) return foreseen;

@@ -124,6 +124,13 @@ export class Planner {
     return { ...plan, unrepaired: (await this.#fanOutsOfCalls(kept.calls)).unrepaired };
   }
 
+  /** Why the job needs no such rerun, whatever stands in its way; undefined: it may need it. */
+  async needlessOf(subject: Subject): Promise<Unmet | undefined> {
+    const { fromStep: wish, nowMs } = this.terms;
+    const rerun = wish && await readRerun(this.system, subject, { wish, nowMs });
+    return rerun && "needless" in rerun ? rerun : undefined;
+  }
+
   /** A rerun retries the failed calls that it keeps, so these are their fan-outs. */
   async belowRerun(subject: Subject): Promise<FanOuts> {
     if (causesOf(subject.job).length === 0) return NO_FAN_OUTS;
