@@ -202,6 +202,26 @@ Deno.test("the rerun of a held job runs the failed child again that it keeps", a
   assert.equal((await order.get()).state, "completed");
 });
 
+Deno.test("a rerun that would lose an undo names the held job that it must wait for", async () => {
+  const deeper = (ctx: HandlerContext) => ctx.call("pay", null, { undo: "refund" });
+  for (const pay of [charge, deeper]) {
+    const { state, run, first, pass, client } = shop(pay, { pay: charge });
+    state.hasStock = true;
+    const order = await run("order");
+    const payment = await first("charge");
+    await assert.rejects(
+      order.retry({ fromStep: "book" }),
+      ({ message }: Error) =>
+        message.includes(`${payment.id} is held: first retry, complete or cancel it`),
+    );
+    const { refusals } = await client.matching({ name: "order", fromStep: "book" }).apply("retry");
+    assert.deepEqual(refusals?.map(({ ids }) => ids), [[order.id]]);
+    await payment.complete(1);
+    await pass();
+    await order.retry({ fromStep: "book" });
+  }
+});
+
 Deno.test("a retry lets such a job go on without any undo", async () => {
   for (const way of ["order", "stock", "rerun"]) {
     const { state, run, first, pass } = shop(

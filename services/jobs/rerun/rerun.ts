@@ -9,6 +9,7 @@
 import { isMarker, waitId } from "../../../actors/job/attempt/waits.ts";
 import { decodeJob, JOB_KIND } from "../../../actors/job/codec.ts";
 import { earlyRerun, type EarlyRetryTerms } from "../../../actors/job/commands/early_retry.ts";
+import { callsHoldingJob, deferredEndOf, isExhausted } from "../../../actors/job/failure/hold.ts";
 import type { AwaitedParents, FollowUp, JobMessage } from "../../../actors/job/messages.ts";
 import { isOwn, ownJob } from "../../../actors/job/ownership.ts";
 import type { JobState } from "../../../actors/job/state.ts";
@@ -279,22 +280,50 @@ function checkUndos(job: JobState): void {
 /** The unfinished children after the step are cancelled, which must undo nothing and lose no undo (job.R2). */
 async function checkChildren(system: Reader, waits: JobWaits, cut?: Cut): Promise<void> {
   const open = waits.open.filter((wait) => !cut?.kept.has(waitId(wait)));
-  const obstacle = (child: string, why: string) =>
-    new TemporaryObstacle(
-      `a child job would be cancelled, but ${why}`,
-      `the child job ${child} would be cancelled, but ${why}`,
-    );
-  const undoable = "has something to undo: repeat this when it has ended";
   const call = open.find(({ undo }) => undo !== undefined);
-  if (call !== undefined) throw obstacle(call.child!, undoable);
+  if (call !== undefined) throw await undoableChild(system, call.child!);
   for await (const stored of readEach(system, attachedChildrenOf({ ...waits, open }))) {
     const child = ownJob(stored, {});
     if (child === undefined || child.finishedAtMs !== null) continue;
-    if (child.waits?.undos !== undefined) throw obstacle(stored.id, undoable);
+    if (child.waits?.undos !== undefined) throw await undoableChild(system, stored.id);
     if (child.running !== null) {
-      throw obstacle(stored.id, "is running: repeat this when it waits or has ended");
+      throw busyChild(stored.id, "is running: repeat this when it waits or has ended");
     }
     await checkChildren(system, child.waits ?? NO_WAITS);
+  }
+}
+
+function busyChild(child: ActorId, why: string): Obstacle {
+  return new TemporaryObstacle(
+    `a child job would be cancelled, but ${why}`,
+    `the child job ${child} would be cancelled, but ${why}`,
+  );
+}
+
+/** Waiting for its end is of no use if that takes a person's decision. */
+async function undoableChild(system: Reader, child: ActorId): Promise<Obstacle> {
+  const held = await firstHeld(system, [child]);
+  if (held === undefined) {
+    return busyChild(child, "has something to undo: repeat this when it has ended");
+  }
+  const text = (which: string, whom: string) =>
+    `${which} would be cancelled, but has something to undo, and ${whom} is held: ` +
+    "first retry, complete or cancel it";
+  return new Obstacle(
+    text("a child job", "it or a job below it"),
+    text(`the child job ${child}`, `the job ${held}`),
+  );
+}
+
+/** Among these jobs and those below them, one that is held instead of failed. */
+async function firstHeld(system: Reader, ids: Iterable<ActorId>): Promise<ActorId | undefined> {
+  for await (const stored of readEach(system, [...ids])) {
+    const job = ownJob(stored, {});
+    if (job?.finishedAtMs !== null) continue;
+    if (isExhausted(job) && deferredEndOf(job) === undefined) return stored.id;
+    const held = callsHoldingJob(job.waits) &&
+      await firstHeld(system, attachedChildrenOf(job.waits));
+    if (held) return held;
   }
 }
 
