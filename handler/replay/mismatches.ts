@@ -21,6 +21,7 @@ export class ReplayMismatchError extends Error {
 const MISFIT = "the replay doesn't fit this job's history:";
 const USE_KEY = "give it the option `key`, such as its item's id";
 const PAGE = "docs/upgrades.md#workflows-that-were-not-strict";
+const STORED_ERRORS = "docs/reference/steps.md#stored-errors";
 const IF_NOT_STRICT = `If a handler that wasn't strict began the job, see ${PAGE}`;
 const WITHOUT_CHECKPOINT =
   "To finish a job that has stored it without a key, let the handler start " +
@@ -149,14 +150,13 @@ export function unseenRace(use: Use): ReplayMismatchError {
   );
 }
 
-/** For the copy of an error that `instanceof` has matched on 0.10.0, unless the handler was strict. */
 export function testedClass(step: string): ReplayMismatchError {
   const name = withoutKey(step);
   return new ReplayMismatchError(
     `the handler has tested the class of the stored error of ${titleOf({ kind: "step", name })}, ` +
       "as `instanceof` does. A replay throws a copy that is only an `Error`, so it may take " +
-      "another way than this job did before the upgrade. Test `error.name` instead. If the job " +
-      `may go on as though the error were not of that class, accept the change. See ${PAGE}`,
+      "another way than the first time. Test `error.name` instead. If the job " +
+      `may go on as though the error were not of that class, accept the change. See ${STORED_ERRORS}`,
     `class:${name}`,
   );
 }

@@ -3,9 +3,6 @@
  *
  * The copy has the error's plain fields, and the names of its classes. Of its other fields it has only the names,
  * so that reading one can be warned of.
- *
- * Up to 0.10.0, `instanceof` matched a copy by those names, unless the handler was strict. Such versions stored the
- * names without the last one, `Error`.
  * @module
  */
 import type { ErrorReport } from "../../actors/job/attempt/error.ts";
@@ -23,7 +20,6 @@ import { errorOf } from "../waits/errors.ts";
 
 const TEXT_CHARS_MAX = 200;
 const CLASSES_MAX = 10;
-const LAST_CLASS = " Error";
 const NOT_COPIED = ["name", "message", "stack", "code", "retryable"];
 
 /** A field whose name is safe to store, and fits into a list with spaces. */
@@ -35,9 +31,7 @@ export interface CopyOptions {
   readonly step: string;
   readonly retryable: boolean;
   readonly warn: Warn;
-  /** As in `StoredWaits`. */
-  readonly isLoose: boolean;
-  /** The handler tests the copy for one of the error's classes, and may rely on the answer of 0.10.0. */
+  /** The handler tests the copy for one of the error's classes, and so gets another answer than the first time. */
   readonly onClassTested: () => void;
 }
 
@@ -50,8 +44,7 @@ export function storedReportOf(thrown: unknown, retry: RetryWithClasses | undefi
       ? report
       : withDetails(report, { retryMarks, ...report.details });
   }
-  const own = classesOf(thrown).slice(0, CLASSES_MAX).join(" ");
-  const classes = own === "" || own === "DOMException" ? own : own + LAST_CLASS;
+  const classes = classesOf(thrown).slice(0, CLASSES_MAX).join(" ");
   const fields = Object.keys(thrown)
     .filter((name) => !NOT_COPIED.includes(name) && !PLUMBING.has(name))
     .map((name) => [name, read(thrown, name)] as const)
@@ -81,7 +74,7 @@ function withDetails(report: ErrorReport, all: object): ErrorReport {
 
 export function copyOf(
   report: ErrorReport,
-  { step, retryable, warn, isLoose, onClassTested }: CopyOptions,
+  { step, retryable, warn, onClassTested }: CopyOptions,
 ): Error {
   const { classes, retryMarks, hasResponse, omittedFields, ...details } = report.details ?? {};
   const copy = Object.assign(errorOf({ ...report, details }), !retryable && { retryable });
@@ -102,10 +95,9 @@ export function copyOf(
       DOMException.prototype,
     );
   } else if (typeof classes === "string") {
-    const isOld = !classes.endsWith(LAST_CLASS);
-    const names = classes.split(" ").slice(0, isOld ? undefined : -1);
+    const names = classes.split(" ");
     classesByCopy.set(copy, names);
-    if (isOld || isLoose) watchClass(copy, names, onClassTested);
+    watchClass(copy, names, onClassTested);
   }
   return copy;
 }

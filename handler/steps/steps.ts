@@ -405,7 +405,6 @@ export class Steps {
       step: uses.name,
       retryable: kept.retryable === true,
       warn: this.#parts.host.warn,
-      isLoose: this.#parts.waits?.isLoose === true,
       onClassTested: () => this.#doubtClass(uses.name),
     });
     this.#parts.host.guard.thrownAgain(kept.position);

@@ -13,6 +13,7 @@ import { type Json, only, protocolNode } from "../support/protocol_node.ts";
 type Run = (ctx: HandlerContext) => unknown;
 
 const PAGE = /[Ss]ee docs\/upgrades\.md#workflows-that-were-not-strict$/;
+const STORED_ERRORS = /See docs\/reference\/steps\.md#stored-errors$/;
 
 const step = (name: string, turn: number, result: unknown, more: Json = {}) => (
   { kind: "step", name, turn, result: JSON.stringify(result), ...more }
@@ -91,7 +92,7 @@ async function upgraded(history: readonly (readonly Json[] | string)[], run: Run
       while (state === "running") ({ state, error } = await after("1s"));
       assert.deepEqual([state, error?.name], ["retrying", "ReplayMismatchError"]);
       assert.match(error!.message, message);
-      assert.match(error!.message, PAGE);
+      assert.match(error!.message, change?.startsWith("class:") ? STORED_ERRORS : PAGE);
       assert.equal(error!.details?.["change"], change);
     },
     accept: () => job.retry({ acceptChange: true }),

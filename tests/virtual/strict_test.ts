@@ -30,6 +30,21 @@ Deno.test("a catch that decides by what a copy lacks runs only one branch", asyn
   }
 });
 
+Deno.test("a catch that decides by instanceof doesn't return another result in a replay", async () => {
+  class Down extends Error {}
+  const main = (isDown: (error: unknown) => boolean) => async (ctx: HandlerContext) => {
+    const error = await ctx.step("fetch", () => Promise.reject(new Down())).catch((error) => error);
+    const way = isDown(error) ? "origin" : "discard";
+    await ctx.sleep("1m");
+    return way;
+  };
+  const byClass = await start({ main: main((error) => error instanceof Down) }, { patienceMs: 10 });
+  await assert.rejects(byClass.job.result(), /ReplayMismatchError.*instanceof.*`error\.name`/);
+
+  const byAnyError = await start({ main: main((error) => error instanceof Error) });
+  assert.equal(await byAnyError.job.result(), "origin");
+});
+
 Deno.test("a branch that does I/O outside of steps gets time to come to the step after its error", async () => {
   const { done, effect } = effects();
   const { job } = await start({
@@ -158,9 +173,10 @@ Deno.test("the application's promises stay native beside steps and waits", async
   assert.deepEqual(await job.result(), [true, true]);
 });
 
-Deno.test("a process with handlers keeps its Promise and Error", async () => {
+Deno.test("a process with handlers keeps its Promise, and the answers of instanceof", async () => {
   const program = `
-    const globals = () => [Promise.all, Promise.allSettled, Promise.any, Promise.race, Error[Symbol.hasInstance]];
+    const globals = () => [Promise.all, Promise.allSettled, Promise.any, Promise.race,
+      new RangeError() instanceof Error, new Error() instanceof RangeError];
     const before = globals();
     const { start } = await import("${import.meta.resolve("../support/workflow_node.ts")}");
     const main = async (ctx) => {
