@@ -411,7 +411,7 @@ export class Slots {
     this.#reserved--;
     this.#countIn(lane, -1);
     this.#returnPermits(lane);
-    for (const name of this.tenantsOf(lane)) this.#open(name);
+    if (this.#queues.tenants !== null) this.tenantsOf(lane).forEach((name) => this.#open(name));
     this.freed(lane);
   }
 
@@ -426,7 +426,7 @@ export class Slots {
     this.#running--;
     this.#countIn(lane, -1);
     for (const name of this.sharedOf(lane)) this.#queues.admission?.freed(name);
-    for (const name of this.tenantsOf(lane)) this.#open(name);
+    if (this.#queues.tenants !== null) this.tenantsOf(lane).forEach((name) => this.#open(name));
     this.freed(lane);
   }
 

@@ -30,6 +30,7 @@ Deno.test("a tenant's limit is refused beside 0.10.0, which starts no job while 
     (await upgraded.client.send(path, { method: "PUT", json: { concurrency: 1 } })).status;
   assert.deepEqual([await put("/tenants"), await put("/tenant/a")], [503, 503]);
   assert.equal(await isInTheWay(), false);
+  assert.equal(await put("/queue/one"), 200);
 
   await old.process.end();
   await eventually(async () => await put("/tenant/a") === 200 || undefined, { what: "a limit" });
