@@ -103,3 +103,53 @@ Deno.test("a failed inner step, which has no line, counts as run when its outer 
   });
   assert.match(JSON.stringify(answer), /"outsidePeriod":1/);
 });
+
+/** As 0.10.0 leaves a job whose fallback has failed: it wants the steps before that to run again. */
+async function afterFallback(before: readonly (readonly [name: string, hasFailed: boolean])[]) {
+  const node = await setup();
+  const { worker, attempt } = node;
+  let after = "";
+  for (const [position, [name, hasFailed]] of before.entries()) {
+    const outcome = hasFailed && { result: "null", error: DOWN, retryable: true };
+    await worker.report(attempt, step(name, { position, after, ...outcome }));
+    after = `step:1:${name}`;
+  }
+  const steps = [{ name: "invoice", turn: 1, runMs: 5, agoMs: 0, error: DOWN, after }];
+  const rerun = before.flatMap(([name, hasFailed]) => hasFailed ? [[name, 1, 1]] : []);
+  const failed = { kind: "failed", error: DOWN, retryable: false, rerun };
+  await worker.report(attempt, { kind: "begun", steps }, failed);
+  const from = { fromStep: "invoice" };
+  return {
+    refusal: async () =>
+      JSON.stringify((await node.until(node.send(`POST /job/${node.id}/retry`))).body),
+    preview: async () => {
+      const { preview } = await node.ask<{ preview: { rerun: { name: string }[] } }>(
+        "POST /jobs/retry",
+        { ids: [node.id], dryRun: true, ...from },
+      );
+      return preview.rerun.map(({ name }) => name).sort();
+    },
+    runsAgain: async () => {
+      await node.ask(`POST /job/${node.id}/retry`, from);
+      const { steps = [] } = only(await worker.poll());
+      return steps.filter((one) => "again" in one).map(({ name }) => name);
+    },
+  };
+}
+
+Deno.test("a rerun from a failed fallback keeps the errors that led to it", async () => {
+  const { refusal, preview, runsAgain } = await afterFallback([["card", true], ["debit", true]]);
+  const said = await refusal();
+  assert.deepEqual(await preview(), ["invoice"]);
+  assert.deepEqual(await runsAgain(), []);
+  assert.match(said, /--from-step \\"invoice\\", which keeps the error of \\"card\\"/);
+});
+
+Deno.test("a dry run names the earlier failed steps that a rerun runs again", async () => {
+  // Another branch has completed `pack`, so `invoice` may be its sequel.
+  const { refusal, preview, runsAgain } = await afterFallback([["mail", true], ["pack", false]]);
+  assert.doesNotMatch(await refusal(), /keeps the error/);
+  const previewed = await preview();
+  assert.deepEqual(await runsAgain(), ["mail"]);
+  assert.deepEqual(previewed, ["invoice", "mail"]);
+});

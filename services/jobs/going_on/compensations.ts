@@ -14,7 +14,7 @@ import { type ItemError, Items, type ItemUse } from "../../../handler/steps/item
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import type { Unmet } from "../requests.ts";
 import { entriesOf, type Entry, follows, idOfLine } from "../rerun/entries.ts";
-import { failuresOf } from "../rerun/failures.ts";
+import { failuresOf, isFallback } from "../rerun/failures.ts";
 import { Journal } from "../rerun/journal.ts";
 import { Obstacle } from "../rerun/obstacle.ts";
 import { hasFailed, type Subject } from "./fan_out.ts";
@@ -23,6 +23,8 @@ import { hasFailed, type Subject } from "./fan_out.ts";
 export interface Compensation extends Subject {
   readonly failed: Entry;
   readonly later: Entry;
+  /** The last step that may have replaced `failed`. A rerun can begin there, and keeps that error. */
+  readonly fallback: Entry | undefined;
 }
 
 /** The job's own, and the first of them. Rejects with `Fault`. */
@@ -53,7 +55,13 @@ export async function readCompensation(
     hasFailed: ({ id }) => failed.has(id),
     mayUndo: ({ id, kind }) => kind !== "sleep" && kind !== "signal" && !undone.has(id),
   });
-  return found && { ...subject, ...found };
+  if (found === undefined) return undefined;
+  const hasUndone = job.waits?.undos?.some(({ state }) => state !== "ready");
+  const last = entries.reduce((one, other) =>
+    other.called.before < one.called.before ? one : other
+  );
+  const mayGoOn = !hasUndone && last.key === undefined && isFallback(last, found.failed, present);
+  return { ...subject, ...found, fallback: mayGoOn ? last : undefined };
 }
 
 /** Goes through the history as the handler did, so that the other items of a loop are told by the libraries' rule. */
@@ -86,15 +94,21 @@ function firstReaction(
 /** For a retry of `subject`, which would run the job of that compensation. */
 export function refusalOfCompensation(
   subject: Subject,
-  { id, job, failed, later }: Compensation,
+  { id, job, failed, later, fallback }: Compensation,
 ): Unmet {
   const [cause, work] = [failed, later].map(({ name }) => JSON.stringify(withoutKey(name)));
-  const doubt = later.delivered && later.last?.error === undefined
+  const doubt = fallback || later.delivered && later.last?.error === undefined
     ? ""
     : `. ${work} has not completed: if it stands in for ${cause}, first make sure that it had no effect`;
+  const last = JSON.stringify(fallback?.name);
+  const choice = (whom: string) =>
+    fallback === undefined
+      ? `If ${work} undid nothing`
+      : `If ${last} stands in for ${cause}, or doesn't need it, retry ${whom} with --from-step ` +
+        `${last}, which keeps the error of ${cause}. If nothing since that error has had an effect`;
   const text = (who: string, whom: string) =>
     `${who} got the error of ${cause} and then began ${work}, which may be a compensation, so a ` +
-    `retry could build on work that was taken back. If ${work} undid nothing, retry ${whom} with ` +
+    `retry could build on work that was taken back. ${choice(whom)}, retry ${whom} with ` +
     `--from-step ${cause} --only-failed. Otherwise rerun it with --from-step and the first step ` +
     "that was undone, which gives the completed work from there on new idempotency keys" + doubt;
   const other = (which: string, whom: string) => text(`this retry would run ${which}, which`, whom);

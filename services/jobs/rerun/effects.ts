@@ -3,12 +3,19 @@
  * @module
  */
 import { withoutKey } from "../../../actors/job/attempt/keys.ts";
-import { BACKOFF, waitId } from "../../../actors/job/attempt/waits.ts";
+import { BACKOFF, isToRerun, waitId } from "../../../actors/job/attempt/waits.ts";
 import { isChildId } from "../../../actors/job/submitting/child_ids.ts";
 import type { EndedWait, OpenWait } from "../../../actors/job/waits/state.ts";
 import { submittedIdsOf } from "./earlier_jobs.ts";
-import { type Entry, withOuter } from "./entries.ts";
-import { type CutHistory, hasTakenEffect, isDiscarded, outcomesOf, submittersOf } from "./plan.ts";
+import { type Entry, stepId, withOuter } from "./entries.ts";
+import {
+  type CutHistory,
+  hasTakenEffect,
+  isDiscarded,
+  outcomesOf,
+  retriedOf,
+  submittersOf,
+} from "./plan.ts";
 
 /** Different effects that are listed. Steps may be named after items, so there can be any number. */
 const EFFECTS_MAX = 100;
@@ -73,7 +80,10 @@ export function effectsOf(id: string, history: CutHistory): Effect[] {
   for (const step of cut.discardedSteps) {
     add(hasTakenEffect(step, history) ? "step" : "unfinished-step", step);
   }
-  const runs = ({ id, delivered }: Entry) => delivered === undefined || !cut.kept.has(id);
+  const retried = Map.groupBy(retriedOf(history), ([name, turn]) => stepId({ name, turn }));
+  const runs = ({ id, name, turn, delivered, last }: Entry) =>
+    delivered === undefined || !cut.kept.has(id) ||
+    last?.error !== undefined && isToRerun(retried.get(id) ?? [], [name, turn, last.try ?? 1]);
   for (const step of cut.keptSteps) if (withOuter(step).every(runs)) add("unfinished-step", step);
   for (const wait of renewed.values()) add("renewed-wait", wait);
   for (const wait of [...outcomesOf(lines), ...job.waits?.open ?? []]) {

@@ -5,7 +5,7 @@
 import { isToRerun, waitId } from "../../../actors/job/attempt/waits.ts";
 import type { JobState } from "../../../actors/job/state.ts";
 import { causesOf } from "../../../actors/job/waits/failed_calls.ts";
-import { idOfLine, stepId } from "./entries.ts";
+import { type Entry, idOfLine, stepId } from "./entries.ts";
 import type { Outline } from "./journal.ts";
 
 /** Their last lines, by the ids of the steps and calls. */
@@ -19,4 +19,19 @@ export function failuresOf(job: JobState, lines: readonly Outline[]): Map<string
     return effects?.error !== undefined &&
       isToRerun(rerun.get(id) ?? [], [name, turn, effects.try ?? 1], line.atMs);
   }));
+}
+
+/**
+ * Tells whether `later` is a step that has not completed, and that the handler began right after the error of the step
+ * `failed`, or after further errors. It may have had its effect, so `failed` must not succeed in its place. Today's
+ * libraries keep such an error themselves, but those of 0.10.0 had it taken back.
+ */
+export function isFallback(later: Entry, failed: Entry, lines: readonly Outline[]): boolean {
+  const { kind, key, called, delivered, last } = later;
+  const hasCompleted = delivered !== undefined && last?.error === undefined;
+  const isOtherItem = key !== undefined && failed.key !== undefined && key !== failed.key;
+  if (kind !== "step" || !called.isRecorded || hasCompleted || isOtherItem) return false;
+  const from = lines.findLastIndex((line) => idOfLine(line) === failed.id);
+  return from >= 0 && from < called.before &&
+    lines.slice(from, called.before).every((line) => "step" in line && line.step[3]?.error);
 }

@@ -13,6 +13,7 @@ import type { StepUse } from "../../../actors/job/attempt/step_starts.ts";
 import {
   isToRerun,
   ITEMS_PER_PAGE_MAX,
+  type RerunTry,
   waitId,
   type WaitKey,
 } from "../../../actors/job/attempt/waits.ts";
@@ -45,6 +46,7 @@ import { type Cut, keptInside } from "./cut.ts";
 import { submittedIdsOf } from "./earlier_jobs.ts";
 import { type Entry, idOfLine, lineOfAfter, stepId } from "./entries.ts";
 import type { PlannedRepair } from "./failed_items.ts";
+import { isFallback } from "./failures.ts";
 import type { Outline } from "./journal.ts";
 import { withoutLateSignals } from "./late_signals.ts";
 import { Obstacle, otherRetry } from "./obstacle.ts";
@@ -124,7 +126,7 @@ export function planOf(history: CutHistory, rerun: RerunRecord): Plan {
     suspended: undefined,
     mailbox,
     endedSignals: undefined,
-    rerun: orAbsent(before.rerun?.filter(([name, turn]) => kept.has(stepId({ name, turn })))),
+    rerun: orAbsent(retriedOf(history)),
     dropped: orAbsent(before.dropped?.filter((id) => kept.has(id))),
     cursors: orAbsent(before.cursors?.filter((use) => kept.has(stepId(use)))),
     checkpointFinal: undefined,
@@ -164,6 +166,15 @@ export function planOf(history: CutHistory, rerun: RerunRecord): Plan {
     begun: orAbsent(job.begun?.filter((use) => kept.has(stepId(use))).map((use) => reordered(use))),
     discards: orAbsent(history.lines.flatMap((line) => isCopied(line) ? [] : emitterOf(line))),
   };
+}
+
+/** The tries that stay in the history, and run again as in any retry, unless the rerun begins at their fallback. */
+export function retriedOf({ job, lines, cut }: CutHistory): RerunTry[] {
+  const steps = new Map(cut.keptSteps.map((step) => [step.id, step]));
+  return job.waits?.rerun?.filter(([name, turn]) => {
+    const step = steps.get(stepId({ name, turn }));
+    return step !== undefined && !cut.targets.some((later) => isFallback(later, step, lines));
+  }) ?? [];
 }
 
 /** The step of this line, if it has chunks in the job's stream. */
