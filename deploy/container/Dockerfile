@@ -14,12 +14,13 @@ COPY orrery-*.tgz /tmp/
 RUN set -- /tmp/orrery-*.tgz \
   && { [ $# = 1 ] || { echo "Keep only one of these packages beside the Dockerfile: $*"; exit 1; }; } \
   && npm install --ignore-scripts --no-audit --no-fund --no-save "$1"
-# Leaves one Deno, this machine's libzmq, TypeScript without its command line, and no types, sources, source maps,
-# manual, or READMEs and changelogs of dependencies.
+# Leaves one Deno, the newest libzmq for this machine, TypeScript without its command line, and no types, sources,
+# source maps, manual, or READMEs and changelogs of dependencies.
 RUN cd node_modules \
   && cp "$(node -p 'require("deno/install_api.cjs").runInstall()')" /usr/bin/deno \
   && rm -rf deno @deno .bin cmake-ts node-addon-api \
   && find zeromq/build -name '*.node' ! -path "*/linux/$(node -p process.arch)/node/glibc-*" -delete \
+  && find zeromq/build -name '*.node' | sort -V | head -n -1 | xargs -r rm \
   && rm -rf typescript/lib/_ts*.js typescript/lib/*/ \
   && find . -type f \( -name '*.map' -o -name '*.ts' -o -name '*.[cm]ts' \) -delete \
   && find orrery/docs orrery/design orrery/spec -type f \( -name '*.md' -o -name '*.png' \) -delete \
