@@ -7,7 +7,7 @@ import https from "node:https";
 import type { AddressInfo, Server, Socket } from "node:net";
 import { installHandlers } from "../../bench/packages/project.ts";
 import { performExchange } from "../../runtime/http/http_request.ts";
-import { createClient, UnreachableError } from "../../sdk/typescript/client.ts";
+import { type Client, createClient, UnreachableError } from "../../sdk/typescript/client.ts";
 import { Authority } from "../support/authority.ts";
 import { runCli } from "../support/cli.ts";
 import { eventually } from "../support/eventually.ts";
@@ -261,23 +261,47 @@ Deno.test("the command line sends a write once", async () => {
   );
 });
 
-Deno.test("the client sends a write once that isn't safe to repeat", async () => {
+Deno.test("the client sends a write once", async () => {
   using service = new Service();
   const url = await service.listen("http", http.createServer(service.answer));
   const [healthy, broken] = [url, `${url}/drop`].map((url) => createClient({ url, attempts: 1 }));
-  const writes = {
-    "/job/a/retry": () => broken!.job("a").retry({ fromStart: true }),
-    "/schedule/a/trigger": () => broken!.schedules.trigger("a"),
-    "/job": () => broken!.submit("a", null, { debounce: { key: "a", wait: "1s" } }),
-    "/job/a": () => broken!.job("a").cancel(),
+  const writes: Record<string, (client: Client) => Promise<unknown>> = {
+    submit: (client) => client.submit("a", "ü", { retention: { completed: 0 } }),
+    withId: (client) => client.submit("a", null, { id: "a" }),
+    batch: (client) => Promise.all([client.submit("a", 1), client.submit("b", 2)]),
+    debounce: (client) => client.submit("a", null, { debounce: { key: "a", wait: "1s" } }),
+    flow: (client) => client.flows.submit({ jobs: [{ job: { name: "a" } }] }),
+    put: (client) => client.schedules.put("a", { every: "1h", job: { name: "a" } }),
+    retry: (client) => client.job("a").retry({ fromStart: true }),
+    trigger: (client) => client.schedules.trigger("a"),
+    cancel: (client) => client.job("a").cancel(),
   };
-  const sent: Record<string, number> = {};
-  for (const [path, write] of Object.entries(writes)) {
-    await healthy!.counts().catch(() => {}); // leaves a used connection
-    await assert.rejects(write, UnreachableError);
-    sent[path] = service.to(`/drop${path}`).length;
+  const resent: string[] = [];
+  for (const [name, write] of Object.entries(writes)) {
+    // These leave used connections.
+    await Promise.allSettled([healthy!.counts(), write(healthy!)]);
+    service.requests.length = 0;
+    await assert.rejects(write(broken!), UnreachableError);
+    if (service.requests.length !== 1) resent.push(name);
   }
-  assert.deepEqual(sent, { "/job/a/retry": 1, "/schedule/a/trigger": 1, "/job": 1, "/job/a": 1 });
+  assert.deepEqual(resent, []);
+});
+
+Deno.test("the client's submissions share a connection, state their length, and follow a redirect", async () => {
+  using service = new Service();
+  const url = await service.listen("http", http.createServer(service.answer));
+  const client = createClient({ url: `${url}/move`, attempts: 1 });
+  for (const options of [{}, { id: "a" }, { debounce: { key: "a", wait: "1s" } }, {}]) {
+    await client.submit("a", "ü", options).catch(() => {}); // The answer is no node's.
+  }
+  const arrived = service.to("/ok/move/job");
+  assert.equal(arrived.length, 4);
+  for (const { length, body } of arrived) {
+    assert.equal(JSON.parse(body).payload, "ü");
+    assert.equal(Number(length), new TextEncoder().encode(body).length);
+  }
+  // A request that comes before the pool has its connection back opens another.
+  assert.ok(new Set(service.requests.map(({ socket }) => socket)).size <= 3);
 });
 
 Deno.test("the exchange of webhooks, alerts and http jobs sends a request once", async () => {

@@ -383,8 +383,7 @@ export class Requester {
     const isStream = onText !== undefined;
     const headers = this.#headersOf(request);
     if (arriveBy) headers["arrive-by"] = arriveBy;
-    const goesOnce = !isStream && (method === "DELETE" || !isRepeatable(request));
-    const exchange = transport({ url, method, headers, body, onText, goesOnce });
+    const exchange = transport({ url, method, headers, body, onText });
     const visit = this.#addresses.visit({ giveUp: exchange.abort, isStream, deadline });
     const timer = setTimeout(
       () =>

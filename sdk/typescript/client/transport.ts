@@ -9,7 +9,7 @@
  * client.T2. No redirect turns a change into a GET, whose answer would look like success.
  * client.T3. No redirect sends a change to another origin with credentials, which a `fetch` that was passed in may add.
  * client.T4. In Node, only HTTP/1.1 is used. With HTTP/2, a request that is given up leaves its dead connection to the next.
- * client.T5. The runtime's own `fetch` doesn't repeat a request that `goesOnce`.
+ * client.T5. The runtime's own `fetch` doesn't repeat a write, which would hide from the client that it may have worked.
  * @module
  */
 
@@ -21,8 +21,6 @@ export interface HttpRequest {
   readonly body: string | undefined;
   /** Gets the body of a successful response piece by piece; the response's `text` is then empty. */
   readonly onText: ((text: string) => void) | undefined;
-  /** A repetition that the client doesn't know of could have a second effect, or be refused for the first. */
-  readonly goesOnce?: boolean;
 }
 
 /** What a response has before its body. */
@@ -74,22 +72,32 @@ export async function keepingMethod(
   }
 }
 
-let unpooled: unknown;
+/** Deno's HTTP clients for writes with a body, and without one. */
+let pooled: unknown, unpooled: unknown;
 
-/** Deno and Bun send a request again when a connection breaks that was used before. These options take a new one. */
-function onNewConnection({ method, headers }: HttpRequest, given?: typeof fetch): object {
+/**
+ * Deno, and Bun with a DELETE, send a request again when a connection breaks that was used before. Deno can't repeat a
+ * Blob, which it streams with its length. An empty one has no length, so a write without a body takes a new connection.
+ */
+function withoutResend({ method, headers, body }: HttpRequest, given?: typeof fetch): object {
   if ("Bun" in globalThis) return method === "DELETE" ? { keepalive: false } : {};
-  if (given !== undefined) return {}; // It may have an HTTP client of its own.
-  const { Deno } = globalThis as { Deno?: { createHttpClient?(options: object): unknown } };
-  unpooled ??= Deno?.createHttpClient?.({ poolMaxIdlePerHost: 0 });
+  const { Deno: deno } = globalThis as { Deno?: { createHttpClient?(options: object): unknown } };
+  // A given `fetch` may read the body as text, or have an HTTP client of its own.
+  if (given || !deno) return {};
+  if (body) {
+    // As in Node, no write meets a connection that its server has closed after 5 s, or is leaving with a GOAWAY.
+    pooled ??= deno.createHttpClient?.({ http2: false, poolIdleTimeout: 4_000 });
+    return { client: pooled, body: new Blob([body]) };
+  }
+  unpooled ??= deno.createHttpClient?.({ poolMaxIdlePerHost: 0 });
   // The side that closes first can't use its port for a minute, so that is left to the server.
-  return unpooled ? { client: unpooled, headers: { ...headers, connection: "close" } } : {};
+  return { client: unpooled, headers: { ...headers, connection: "close" } };
 }
 
 /** Sends with the given `fetch`, or else the global one. */
 export function fetchTransport(given?: typeof fetch): Transport {
   return (request) => {
-    const { url, method, headers, body, onText, goesOnce } = request;
+    const { url, method, headers, body, onText } = request;
     const controller = new AbortController();
     const { signal } = controller;
     let reader: ReadableStreamDefaultReader<Uint8Array> | undefined;
@@ -98,7 +106,7 @@ export function fetchTransport(given?: typeof fetch): Transport {
         method,
         headers,
         ...(body !== undefined && { body }),
-        ...(goesOnce && onNewConnection(request, given)), // (client.T5)
+        ...(method !== "GET" && withoutResend(request, given)), // (client.T5)
         signal,
       });
       const head = {
