@@ -63,8 +63,7 @@ export async function readFanOutRepair(
     if ("kind" in rerun) return;
     const effects = new Set(rerun.effects.map(({ effect }) => effect));
     if (effects.has("recreated-item")) return;
-    const hasFailedChildren = (["retried-item", "refused-item", "unread-item"] as const)
-      .some((effect) => effects.has(effect));
+    const hasFailedChildren = effects.has("retried-item") || effects.has("refused-item");
     const { workflowItems } = rerun;
     return { wish, base: failed.get(last.id)!.wait.child!, hasFailedChildren, workflowItems };
   } catch (error) {

@@ -47,6 +47,7 @@ const DESCRIPTIONS = {
   "recreated-item": "creates the deleted child job of a failed item again",
   "adopted-item": "takes the new outcome of a failed item whose child job was already retried",
   "refused-item": "can't retry the child job of a failed item, because that has run undos",
+  // Only nodes of 0.10.0 answer with it.
   "unread-item": "repairs a further failed item, whose child job this preview has not read",
   "skipped-item": "creates the child job of an item that was skipped",
 } as const;

@@ -34,10 +34,7 @@ import { type Entry, follows } from "./entries.ts";
 import { Journal, type Outline } from "./journal.ts";
 import { Obstacle } from "./obstacle.ts";
 
-/** A request looks at about so many failed children of a fan-out, and reads about so many characters for that. */
-const SURVEY_MAX = { children: 10_000, chars: 64 * 1024 * 1024 } as const;
-
-/** It reads the histories of so many of them that have fan-outs themselves. */
+/** A request reads the histories of so many failed children of a fan-out that have fan-outs themselves. */
 export const HISTORIES_MAX = 100;
 
 /** What a repair does with an item. */
@@ -47,7 +44,6 @@ export type ItemEffect =
   | "recreated-item"
   | "adopted-item"
   | "refused-item"
-  | "unread-item"
   | "skipped-item";
 
 /** A fan-out that has ended with failed items. */
@@ -169,7 +165,10 @@ export async function readRepair(
   };
 }
 
-/** Counts the items by what will become of them. `sample` is the first failed child that still exists. */
+/**
+ * Counts the items by what will become of them. It reads every failed child, because any of them can rule the repair
+ * out (services.GO1, services.GO2). `sample` is the first that still exists.
+ */
 async function survey(
   system: Reader,
   id: ActorId,
@@ -187,19 +186,16 @@ async function survey(
   };
   const workflowItems: ActorId[] = [];
   let sample: JobState | undefined;
-  let [seen, chars, histories] = [0, 0, 0];
+  let [seen, histories] = [0, 0];
   let [revives, isNested] = [false, false];
   for (let page = 0; seen < failed && page * OUTCOMES_PER_PAGE < total; page++) {
-    if (seen >= SURVEY_MAX.children || chars >= SURVEY_MAX.chars) break;
     const ids: ActorId[] = [];
     for await (const { text } of readJournal(system, { id, stream: outcomesStream(batch, page) })) {
       const outcome: ItemOutcome = JSON.parse(text);
       if (outcome.state !== "completed" && !isSkipped(outcome)) ids.push(actorId(outcome.jobId));
-      chars += text.length;
     }
     let deleted = ids.length;
     for await (const stored of readEach(system, ids)) {
-      chars += stored.head.length + stored.body.length;
       const child = ownJob(stored, {});
       if (child === undefined) continue;
       sample ??= child;
@@ -216,7 +212,6 @@ async function survey(
     add("recreated-item", deleted);
     seen += ids.length;
   }
-  add("unread-item", failed - seen);
   add("skipped-item", skipped);
   add("kept-item", completed);
   const mayBeNested = histories > HISTORIES_MAX;

@@ -54,7 +54,6 @@ function repairWarningsOf({ entries, cut, repairs }: CutHistory): string[] {
   const deleted = namesOf(
     all.flatMap(({ items, wait }) => items.has("recreated-item") ? wait : []),
   );
-  const unread = namesOf(all.flatMap(({ items, wait }) => items.has("unread-item") ? wait : []));
   const revived = namesOf(all.flatMap(({ revives, wait }) => revives ? wait : []));
   const nested = namesOf(all.flatMap(({ isNested, wait }) => isNested ? wait : []));
   const unchecked = namesOf(all.flatMap(({ mayBeNested, wait }) => mayBeNested ? wait : []));
@@ -70,9 +69,6 @@ function repairWarningsOf({ entries, cut, repairs }: CutHistory): string[] {
     deleted &&
     `some items of these fan-outs run again from their start, because their child jobs are deleted: ${deleted}. ` +
       "That repeats their completed steps, even if such a job was retried with success before its deletion",
-    unread &&
-    `these fan-outs have too many failed items to check them all: ${unread}. ` +
-      "Items whose child jobs are deleted run again from their start, and cancelled ones run too",
     revived &&
     `this also runs items of these fan-outs whose child jobs were cancelled: ${revived}. ` +
       "To leave one out, cancel it again",
