@@ -104,6 +104,7 @@ export function apiRoutes(services: GatewayServices, parts: ApiParts): Route[] {
       lifecycle: parts.lifecycle,
       valueBytesMax,
       allows: parts.allows,
+      handlers: () => services.node.handlers().handlers,
     }),
     ...pauseRoutes(pausesOf(services, clock)),
     ...tenantRoutes(services.tenants),

@@ -41,6 +41,7 @@ import {
   WAIT_NAME_CHARS_MAX,
   WAIT_PAYLOAD_CHARS_MAX,
 } from "../../actors/job/attempt/waits.ts";
+import type { HandlerInfo } from "../../dispatch/executor.ts";
 import { LEASE_MS, POLL_WAIT_MS_MAX } from "../../dispatch/workers/limits.ts";
 import {
   type Report,
@@ -464,6 +465,8 @@ export class DeclarationReader {
   constructor(
     private readonly digests: WorkerService["digests"] | undefined,
     private readonly allows: Allows,
+    /** The node's own. */
+    private readonly handlers: () => readonly HandlerInfo[] = () => [],
   ) {}
 
   read(sent: unknown, principal: Principal): WorkerInfo | Problem {
@@ -497,7 +500,7 @@ export class DeclarationReader {
     const checked = check(declarationSchema, { worker: sent });
     if (!checked.ok) return invalid(checked.errors);
     const worker = workerOf(checked.value.worker, { sent: sent as SentWorker, principal });
-    const denied = denialOf(worker);
+    const denied = denialOf(worker) ?? builtInNameProblem(worker, this.handlers());
     if (denied !== null) return denied;
     const early = worker.handlers.map((one) => whyTooEarly(one, this.allows)).find(Boolean);
     // The worker tries again, because the gate also closes for a moment when a node joins.
@@ -570,6 +573,17 @@ function denialOf(worker: WorkerInfo): Problem | null {
   ) => [name, String(options?.onFailure ?? name)])
     .find((name) => key.handlers?.includes(name) === false);
   return handler ? forbidden(`the key doesn't allow the handler ${handler}`) : null;
+}
+
+/** A node runs the jobs of its built-in handlers itself, so the worker would get none. */
+function builtInNameProblem({ handlers }: WorkerInfo, own: readonly HandlerInfo[]): Problem | null {
+  const taken = new Set(own.flatMap(({ name, kind }) => kind === "builtin" ? name : []));
+  const errors = handlers.flatMap(({ name }, at) => {
+    const message = `"${name}" is the name of a built-in handler, which would run these jobs ` +
+      `instead of the worker. Rename the worker's handler and its jobs, for example to "app.${name}"`;
+    return taken.has(name) ? { path: `worker.handlers[${at}].name`, message } : [];
+  });
+  return errors.length > 0 ? invalid(errors) : null;
 }
 
 type SentReport = z.output<typeof reportSchema>;

@@ -4,6 +4,7 @@
  */
 import { controlKindOfQueue } from "../../actors/queue/own_traffic.ts";
 import type { z } from "../../deps.ts";
+import type { HandlerInfo } from "../../dispatch/executor.ts";
 import { heartbeatMsOf } from "../../dispatch/workers/limits.ts";
 import {
   type Report,
@@ -45,6 +46,8 @@ export interface WorkerRouteParts {
   readonly lifecycle: Lifecycle;
   readonly valueBytesMax: number;
   readonly allows: Allows;
+  /** The node's own. */
+  readonly handlers: () => readonly HandlerInfo[];
 }
 
 interface AnswerView extends Omit<WorkAnswer, "attempts"> {
@@ -115,7 +118,7 @@ export function workerRoutes(parts: WorkerRouteParts): Route[] {
 
 function workRoute(parts: WorkerRouteParts): Route {
   const { workers, clock } = parts;
-  const declarations = new DeclarationReader(workers.digests, parts.allows);
+  const declarations = new DeclarationReader(workers.digests, parts.allows, parts.handlers);
   const answerWork = workAnswerer(parts);
   return route({
     method: "POST",

@@ -43,7 +43,7 @@ const onFailed =
     const failed = () => served.getJobCountByTypes("failed");
     await served.drain(true);
     await served.resume();
-    await (await rising(failed, n, () => addAll(served, n, { ...PEER_WORK, name: "fail" })))();
+    await (await rising(failed, n, () => addAll(served, n, { ...PEER_WORK, name: "throw" })))();
     await served.pause();
     return async () => {
       await act(served);

@@ -49,13 +49,13 @@ export const jobs: Group = {
         rising(
           () => countOf(app, "failed"),
           n,
-          () => submitAll(app, n, () => ({ ...WORK, name: "fail", retry: { attempts: 1 } })),
+          () => submitAll(app, n, () => ({ ...WORK, name: "throw", retry: { attempts: 1 } })),
         ),
       bullmq: ({ served }, n) =>
         rising(
           () => served.getJobCountByTypes("failed"),
           n,
-          () => addAll(served, n, { ...PEER_WORK, name: "fail" }),
+          () => addAll(served, n, { ...PEER_WORK, name: "throw" }),
         ),
     },
     {

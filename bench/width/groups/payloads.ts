@@ -20,12 +20,12 @@ export function rowsOf(kb: number): object[] {
   );
 }
 
-const row = (name: string, handler: "work" | "echo", valueOf: (kb: number) => object): Row => ({
+const row = (name: string, handler: "work" | "return", valueOf: (kb: number) => object): Row => ({
   name,
   sizes: tenfold(100),
   async orrery(app, kb) {
     const [payload, jobs] = [valueOf(kb), TOTAL_KB / kb];
-    await runJob(app, "echo", payload, payload);
+    await runJob(app, "return", payload, payload);
     const submit = () => submitAll(app, jobs, () => ({ name: handler, payload }), BATCH_KB / kb);
     const run = await completing(app, jobs, submit);
     return async () => kb * await run();
@@ -40,6 +40,6 @@ export const payloads: Group = {
   rows: [
     row("KB of a text of N KB", "work", text),
     row("KB of N KB of rows", "work", rowsOf),
-    row("KB of N KB of rows, also as the result", "echo", rowsOf),
+    row("KB of N KB of rows, also as the result", "return", rowsOf),
   ],
 };

@@ -29,8 +29,8 @@ const nap = (ctx: HandlerContext) => ctx.sleep(SLEEP_MS).then(() => 1);
 
 const RUNS = {
   "work": () => 1,
-  "echo": (_, payload: unknown) => payload,
-  "fail"() {
+  "return": (_, payload: unknown) => payload,
+  "throw"() {
     throw new Error("failed on purpose");
   },
   "log"(ctx, lines: number) {

@@ -81,9 +81,9 @@ export async function addAll(queue: PeerQueue, jobs: number, job: object, batch 
 export async function startPeerWorker(url: string): Promise<void> {
   const { Worker } = await installed<BullMq>("bullmq");
   const run = async (job: Job) => {
-    if (job.name === "fail") throw new Error("failed on purpose");
+    if (job.name === "throw") throw new Error("failed on purpose");
     for (let at = 0; job.name === "log" && at < Number(job.data); at++) await job.log(LOG_LINE);
-    return job.name === "echo" ? job.data : 1;
+    return job.name === "return" ? job.data : 1;
   };
   await new Worker(PEER_WORK.queueName, run, { connection: { url }, concurrency: CONCURRENCY })
     .waitUntilReady();
