@@ -12,6 +12,7 @@ import type { FanOutQuotas, QuotaAccount } from "./job/quota/quota_counter.ts";
 import type { JobTemplate } from "./job/spec.ts";
 import type { ChildNewsOptions } from "./job/waits/outbox_driver.ts";
 import type { IsForWorkers } from "./job/worker_lanes.ts";
+import type { OverlapTerms } from "./job/schedule_overlap.ts";
 import type { NodeSettings } from "./node_settings.ts";
 
 export interface Feature<Parts = unknown> {
@@ -44,7 +45,7 @@ export interface Repairs {
 }
 
 /** What features get of their node. */
-export interface FeatureNode {
+export interface FeatureNode extends OverlapTerms {
   readonly host: ActorHost;
   readonly settings: NodeSettings;
   readonly quotas: QuotaAccount & FanOutQuotas;

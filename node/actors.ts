@@ -168,6 +168,7 @@ export function hostActors(options: ActorsOptions): NodeActors {
     mayMarkHandled: options.mayMarkHandled,
     mayPageSignals: options.mayPageSignals,
     mayKeepKeys: options.mayKeepKeys,
+    mayAwaitSchedule: options.mayAwaitSchedule,
     failureJobOf: options.failureJobOf,
   };
   host.register({

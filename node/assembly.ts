@@ -182,6 +182,7 @@ export function assemble(options: AssemblyOptions): Assembly {
     mayMarkHandled: () => versions.allows("handledChildren"),
     mayPageSignals: () => versions.allows("longMailboxes"),
     mayKeepKeys: () => versions.allows("keptKeys"),
+    mayAwaitSchedule: () => versions.allows("retriedRuns"),
     failureJobOf: (failed): Submission | undefined => failureJobOf(failed, submissions.defaults),
     keyRules: {
       inherits: (queue) => queues.inherits(queue),

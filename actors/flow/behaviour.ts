@@ -27,21 +27,20 @@ import type { FlowEffect, FlowMessage, FlowReply } from "./messages.ts";
 import { COMPENSATED, isCompensated, whyForgotten, whyNoResume, whyNoRetry } from "./resume.ts";
 import { withScheduleDuties } from "./scheduled.ts";
 import { FLOW_STATES, type FlowState, hasEnded } from "./state.ts";
-import { type FlowStep, FlowTransition } from "./transition.ts";
+import { type FlowStep, type FlowTerms, FlowTransition } from "./transition.ts";
 import { receiveUpfront } from "./upfront/reducer.ts";
-import type { NodeSettings } from "../node_settings.ts";
 
 /** The flow as a kind of actor; `report` takes the alert events of scheduled flows. */
 export function flowBehaviour(
   report: ReportEvents,
-  settings: NodeSettings,
+  terms: FlowTerms,
 ): Behaviour<FlowState, FlowMessage, FlowReply, FlowEffect> {
   return {
     kind: FLOW_KIND,
     decode: decodeFlow,
     encode: encodeFlow,
     receive: (flow, message, context) =>
-      withScheduleDuties(receive(flow, message, { context, settings }), flow, { context, report }),
+      withScheduleDuties(receive(flow, message, { context, terms }), flow, { context, report }),
     cached: true,
     wakes: { wake: () => ({ kind: "wake" }), overdue: null },
     adopts: { label: LABEL_UNDER_WAY, message: { kind: "adopted" } },
@@ -56,10 +55,10 @@ export function flowBehaviour(
 function receive(
   flow: FlowState,
   message: FlowMessage,
-  { context, settings }: { readonly context: ReducerContext; readonly settings: NodeSettings },
+  { context, terms }: { readonly context: ReducerContext; readonly terms: FlowTerms },
 ): FlowStep {
   if (flow.spec.jobIds !== undefined) return receiveUpfront(flow, message, context);
-  const turn = new FlowTransition(flow, context, settings);
+  const turn = new FlowTransition(flow, context, terms);
   switch (message.kind) {
     case "wake":
     case "adopted":

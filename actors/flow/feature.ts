@@ -29,7 +29,7 @@ const NEWS_AWAKE_MAX = 512;
 export const flowFeature = {
   kinds: { [FLOW_KIND]: { read: readFlow, journals }, ...storedEntries(FLOW_OUTBOX) },
   reservedIds: [idsEndingIn(FLOW_ID_SUFFIX)],
-  install({ host, settings, report, isOrdered, isForWorkers, repairs }) {
+  install({ host, settings, report, isOrdered, isForWorkers, mayAwaitSchedule, repairs }) {
     const { system, clock } = host;
     const recentEnds = new RecentEnds(clock);
     host.events.subscribe(recentEnds);
@@ -48,13 +48,14 @@ export const flowFeature = {
         system.signal({ kind: SCHEDULE_KIND, id: scheduleActorId(scheduleId) }, {
           kind: "job-over",
           jobId,
+          leavesWork: true, // (schedule.H9)
         }),
       sendToJob: (id, message, settle) =>
         system.signal({ kind: JOB_KIND, id }, message, (settled) => settle(settled as never)),
     });
     host.register({
       behaviour: withOrderedJobs(
-        withRoutedJobs(flowBehaviour(report, settings), isForWorkers),
+        withRoutedJobs(flowBehaviour(report, { settings, mayAwaitSchedule }), isForWorkers),
         isOrdered,
       ),
       perform: (effect, snapshot) => driver.perform(effect, snapshot),

@@ -51,6 +51,7 @@ import {
   withExpiryNoted,
 } from "./state.ts";
 import { Statuses } from "./statuses.ts";
+import type { OverlapTerms } from "../job/schedule_overlap.ts";
 import type { NodeSettings } from "../node_settings.ts";
 
 /** What a reducer of the flow returns. */
@@ -69,6 +70,11 @@ const CHECK_LAST_MS = 300_000;
 const CHECK_KEPT_SHARE = 0.75;
 
 /** One message's work on one flow. */
+/** What a flow's decisions need of its node. */
+export interface FlowTerms extends OverlapTerms {
+  readonly settings: NodeSettings;
+}
+
 export class FlowTransition {
   #state: FlowState;
   readonly #nodes: Statuses;
@@ -82,7 +88,7 @@ export class FlowTransition {
   constructor(
     private readonly before: FlowState,
     private readonly context: ReducerContext,
-    private readonly settings: NodeSettings,
+    private readonly terms: FlowTerms,
   ) {
     this.#state = before;
     this.#nodes = new Statuses(before.nodes, before.graph);
@@ -369,10 +375,18 @@ export class FlowTransition {
   #drafts(id: NodeJob["jobId"], spec: JobSpec): readonly Omit<Draft, "shard">[] {
     const nowMs = Math.max(this.context.nowMs, this.#state.createdAtMs);
     const { placeMs = spec.runAtMs, spec: { nodes, callback } } = this.#state;
-    const place = this.settings.jobs.finishStartedFirst
+    const place = this.terms.settings.jobs.finishStartedFirst
       ? placeInFlow(placeMs, nodes.length + (callback === null ? 0 : 1))
       : undefined;
-    return draftsOfJob({ ...keptForFlow(spec), flowId: this.#id }, { id, nowMs, place });
+    const { run } = this.#state;
+    const awaitsSchedule = spec.scheduleId !== undefined && run > 1 &&
+      id !== callbackId(this.#id, run) && this.terms.mayAwaitSchedule();
+    return draftsOfJob({ ...keptForFlow(spec), flowId: this.#id }, {
+      id,
+      nowMs,
+      place,
+      awaitsSchedule,
+    });
   }
 
   /** A first job of a scheduled flow, with deadlines that count from the fire; undefined for any other job. */

@@ -3,6 +3,7 @@
  *
  *     blocker      it waits for                             set and lifted in
  *     parents      its parents in a flow                    upfront.ts, rerun_order.ts
+ *     schedule     another run of its schedule              schedule_overlap.ts
  *     turn         the earlier jobs of its ordered key      ../order/turns.ts
  *     unique-key   the previous job with its unique key     commands/shared_key.ts
  *     waits        a sleep, signal or child of its handler  waits/
@@ -14,22 +15,33 @@
 import type { JobState } from "./state.ts";
 import { NEVER_MS } from "./waits/state.ts";
 
-export type Blocker = "parents" | "turn" | "unique-key" | "waits";
+export type Blocker = "parents" | "schedule" | "turn" | "unique-key" | "waits";
 
 type Waiter = Partial<
-  Pick<JobState, "state" | "runAtMs" | "upfront" | "afterParentsMs" | "turn" | "waiting" | "waits">
+  Pick<
+    JobState,
+    | "state"
+    | "runAtMs"
+    | "upfront"
+    | "afterParentsMs"
+    | "awaitsSchedule"
+    | "turn"
+    | "waiting"
+    | "waits"
+  >
 >;
 
 const NONE: readonly Blocker[] = [];
 
 /** In the order of the table. The first one is what users are told. */
 export function blockersOf(
-  { state, runAtMs, upfront, afterParentsMs, turn, waiting, waits }: Waiter,
+  { state, runAtMs, upfront, afterParentsMs, awaitsSchedule, turn, waiting, waits }: Waiter,
 ): readonly Blocker[] {
   let blockers = NONE;
   const isUntimed = state === "scheduled" && runAtMs === NEVER_MS;
   const isParked = upfront?.isParked || afterParentsMs !== undefined;
   if (isParked && isUntimed && !waits?.suspended) blockers = ["parents"];
+  if (awaitsSchedule) blockers = [...blockers, "schedule"];
   if (turn?.isHeld) blockers = [...blockers, "turn"];
   if (waiting === "key") blockers = [...blockers, "unique-key"];
   if (waits?.suspended) blockers = [...blockers, "waits"];

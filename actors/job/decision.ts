@@ -22,6 +22,7 @@ import { withLogLines } from "./log_lines.ts";
 import type { JobMessage } from "./messages.ts";
 import { receive } from "./receive.ts";
 import { keepRerunOrder } from "./rerun_order.ts";
+import { awaitSchedule } from "./schedule_overlap.ts";
 import { lendPlace, movePlace, wakeInPlace } from "./started_first.ts";
 import type { JobState } from "./state.ts";
 import { type JobChange, type JobStep, noteSkippedVersions, withState } from "./step.ts";
@@ -47,6 +48,8 @@ const STAGES: readonly Stage[] = [
   keepRerunOrder,
   // This follows `keepRerunOrder`, which can mark the job as one to be parked.
   parkOrRelease,
+  // This follows those two, which decide when the job is due.
+  awaitSchedule,
   // This comes before `keepCancelTime`, which begins to count.
   takeDeclaredDeadline,
   keepCancelTime,

@@ -7,6 +7,7 @@ import { ifReadable } from "../../runtime/unreadable.ts";
 import type { Feature } from "../feature.ts";
 import { storedEntries } from "../outbox/outbox.ts";
 import { kindOfObserver } from "../schedule/ids.ts";
+import { listRetry } from "../schedule/run/retries_driver.ts";
 import { settleLateJob } from "../unique/late_job_driver.ts";
 import { passOnSignals } from "../unique/successor_driver.ts";
 import { decodeJob, JOB_KIND } from "./codec.ts";
@@ -40,6 +41,7 @@ export const jobFeature = {
       passOnSignals: (id) => passOnSignals(system, id, clock.wallMs()),
       settleLateJob: (id) => settleLateJob(system, id),
       endLeftovers: (job) => endLeftovers(system, job),
+      listRetry: (job) => listRetry(system, job, clock.wallMs()),
       followUp: (stored) => repairs().followUp(stored),
       tellKey: (id, jobId) =>
         system.signal({ kind: kindOfObserver(id), id }, { kind: "job-over", jobId }),

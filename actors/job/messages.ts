@@ -102,6 +102,8 @@ export interface FollowUp {
 /** A user's command that repairs a job. */
 interface Repairing extends Signed {
   readonly followUp?: FollowUp | undefined;
+  /** Of a child: its ancestor that a schedule has made (schedule_overlap.ts). */
+  readonly scheduledRoot?: ActorId;
 }
 
 /** A message without its sender. */
@@ -365,6 +367,8 @@ type JobOrder =
   | { readonly kind: "observe"; readonly observer: ActorId }
   /** The job that held its key has ended. */
   | { readonly kind: "key-free" }
+  /** No other run of its schedule is in the way of its retry. */
+  | { readonly kind: "schedule-free" }
   /** An upfront flow takes it as its node's job, if it is in that queue. */
   | {
     readonly kind: "join-flow";

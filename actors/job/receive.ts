@@ -28,6 +28,7 @@ import type { JobMessage, StartMessage } from "./messages.ts";
 import { isOwn } from "./ownership.ts";
 import { checkpoint, commitStart, deadline, news, progress } from "./reports.ts";
 import { awaitFlow, follow, parentsEnded } from "./rerun_order.ts";
+import { scheduleFree } from "./schedule_overlap.ts";
 import { handlerKnown, isRefusedRetry, isWaiting, overdue, start } from "./start.ts";
 import type { JobState } from "./state.ts";
 import { type JobStep, refused, unchanged } from "./step.ts";
@@ -206,6 +207,8 @@ export function receive(
         return refused(job, HAS_CHANGED);
       }
       return withTombstone(amend(job, message.amendment, context), job, context);
+    case "schedule-free":
+      return scheduleFree(job, context);
     case "key-free":
       return keyFree(job, context);
     default:

@@ -90,6 +90,7 @@ export function start(
   const { executor = context, lane, worker: remote, beginByMs } = slot;
   if (!isWaiting(job.state)) return refused(job, `it is ${job.state}`);
   if (isBlockedBy(job, "unique-key")) return refused(job, "another job has its key"); // (job.J18)
+  if (isBlockedBy(job, "schedule")) return refused(job, "it waits for its schedule");
   const { queue, concurrencyKey } = job.spec;
   if (lane !== undefined && baseLane(lane) !== laneOf(queue, concurrencyKey)) {
     return refused(job, "it waits in another line now"); // (job.J15)

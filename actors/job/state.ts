@@ -148,6 +148,8 @@ export interface JobState {
   readonly place?: Place;
   /** Present: it waits while its parents in an ordinary flow run again, and then until this time (rerun_order.ts). */
   readonly afterParentsMs?: number | undefined;
+  /** It was retried, and the schedule of this job, itself or an ancestor, has yet to let it run (schedule_overlap.ts). */
+  readonly awaitsSchedule?: ActorId;
   /** Its fan-out keeps it from starting, and has moved its time (waits/pace.ts), ms. */
   readonly putOff?: { readonly fromMs: number; readonly toMs: number };
   /** The jobs that wait so for this one's next end. */

@@ -13,6 +13,7 @@ import type { JobEvents } from "./events.ts";
 import type { OnFailureTerms } from "./failure/on_failure.ts";
 import type { TieBreaker } from "./tie_breaker.ts";
 import type { StartMessage } from "./messages.ts";
+import type { OverlapTerms } from "./schedule_overlap.ts";
 import type { StartTerms } from "./start.ts";
 import type { KeyRules } from "./submitting/inherited_keys.ts";
 import type { HandledTerms } from "./waits/handled.ts";
@@ -28,6 +29,7 @@ export interface JobTerms
     HandledTerms,
     PagingTerms,
     OnFailureTerms,
+    OverlapTerms,
     EarlyRetryTerms {
   readonly settings: NodeSettings;
   /** The message for a job that is being woken, which says who runs it; undefined: this node does. */

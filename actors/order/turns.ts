@@ -143,7 +143,7 @@ function seatOfJob(id: ActorId, job: JobState): Seat | undefined {
 function mayHavePlace(job: JobState): boolean {
   if (job.finishedAtMs !== null) return job.turn !== undefined && isWindingDown(job);
   const keepsTurn = job.startedAtMs !== null && job.turn?.isHeld === false;
-  return keepsTurn || !isBlockedBy(job, "parents");
+  return keepsTurn || !isBlockedBy(job, "parents") && !isBlockedBy(job, "schedule");
 }
 
 /** For a job of an ordered queue: tells whether it should have got a place when it was created, and didn't (order.T11). */
@@ -483,6 +483,7 @@ function withNewJobsHeld<State extends CreatesJobs, Reply, Effect>(
     }
     const job = jobInOrderedQueue(draft, isOrdered);
     if (job === undefined || job.turn !== undefined || !takesPlace(job.spec)) continue;
+    if (isBlockedBy(job, "schedule")) continue;
     if (task?.place) places.getOrInsert(keyIdOf(task.spec), []).push(task.place); // (order.RV1)
     if (isTooEarlyForPlace(job, context.nowMs)) {
       lineUp(seatOfJob(draft.id, job));

@@ -33,10 +33,16 @@ import type {
   ScheduleReply,
 } from "./messages.ts";
 import type { ScheduleContext, TimetableOf } from "./context.ts";
+import { mayOverlap } from "./run/retries.ts";
 import { namedRun } from "./run/run.ts";
 import { NO_STREAK } from "./run/streak.ts";
 import { undeclaredOf } from "./problems.ts";
-import { DECLARED_PAUSE_NOTE, type ScheduleState, UNDECLARED_PAUSE_NOTE } from "./state.ts";
+import {
+  DECLARED_PAUSE_NOTE,
+  type ScheduleState,
+  UNDECLARED_PAUSE_NOTE,
+  WAITING_MAX,
+} from "./state.ts";
 import { type ScheduleStep, ScheduleTransition } from "./transition.ts";
 
 /** The behaviour of schedules. */
@@ -79,7 +85,9 @@ function receive(
   const turn = new ScheduleTransition(state, scene);
   switch (message.kind) {
     case "wake":
-      return decided(turn, { looked: false });
+      if (!turn.hasRetries) return decided(turn, { looked: false });
+      turn.check();
+      return turn.step();
     case "job-over":
       if (!message.leavesWork) turn.over([message.jobId]);
       if (message.leavesWork || state.streak?.running.includes(message.jobId)) {
@@ -91,10 +99,26 @@ function receive(
       turn.over(message.over.filter((id) => !message.windingDown?.includes(id)));
       if (state.spec.overlap === "skip-unstarted") turn.over(message.started ?? []);
       turn.count(message);
+      turn.releaseAgain();
       // A late answer to an earlier look says nothing of the jobs that were made since.
       const { unsettled } = turn;
       const asked = new Set(message.asked ?? unsettled);
       return decided(turn, { looked: unsettled.every((id) => asked.has(id)) });
+    }
+    case "retried": {
+      const { retries = [] } = state;
+      const { jobId, runId } = message;
+      if (retries.some((one) => one.jobId === jobId)) return turn.step();
+      if (retries.length >= WAITING_MAX) return refused(turn, "too many retries wait");
+      turn.set({ retries: [...retries, { jobId, runId }] });
+      // Later ones find that it checks already.
+      if (retries.length === 0 && state.open.length > 0) turn.check();
+      return turn.step();
+    }
+    case "released": {
+      const released = new Set(message.jobIds);
+      turn.set({ retries: state.retries?.filter(({ jobId }) => !released.has(jobId)) ?? [] });
+      return turn.step();
     }
     case "reindex":
       return { state: { ...state }, reply: { kind: "done" }, effects: [] };
@@ -131,10 +155,9 @@ function mustCheckFor(turn: ScheduleTransition, { kind }: ScheduleCommand): bool
   return kind === "replace" ? turn.mustCheckAhead : turn.mustCheck;
 }
 
-/** An open run beside which no other may start (schedule.H3). With `skip-unstarted`, jobs may run together. */
-function runInTheWay({ spec: { overlap, flow }, open }: ScheduleState): string | undefined {
-  const mayOverlap = overlap === "allow" || overlap === "skip-unstarted" && flow === undefined;
-  return mayOverlap ? undefined : open[0];
+/** An open run beside which no other may start (schedule.H3). */
+function runInTheWay(schedule: ScheduleState): string | undefined {
+  return mayOverlap(schedule) ? undefined : schedule.open[0];
 }
 
 /** Earlier failures no longer count. */

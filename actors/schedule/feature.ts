@@ -14,6 +14,7 @@ import { withHandlerOptions } from "./handler_options.ts";
 import { SCHEDULE_ID_SUFFIX } from "./ids.ts";
 import { LEDGER_STREAM } from "./ledger.ts";
 import { Recurrences } from "./recurrence/recurrences.ts";
+import { releaseRetry } from "./run/retries_driver.ts";
 import { ScheduleDriver } from "./schedule_driver.ts";
 import { Timetable } from "./timetable.ts";
 
@@ -41,6 +42,7 @@ export const scheduleFeature = {
       read: (ids) => system.readAll(ids),
       send: (id, message) => system.signal({ kind: SCHEDULE_KIND, id }, message),
       sendToJob: (id, message) => system.signal({ kind: JOB_KIND, id }, message),
+      release: (id) => releaseRetry(system, id),
       sendToFlow: (id, message) => system.signal({ kind: FLOW_KIND, id }, message),
     });
     const behaviour = scheduleBehaviour(

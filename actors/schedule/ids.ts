@@ -27,6 +27,11 @@ export function scheduleIdOf(actor: ActorId): string {
   return actor.slice(0, -SCHEDULE_ID_SUFFIX.length);
 }
 
+/** The schedule that has made this job, or its flow. */
+export function scheduleOfRun(jobId: string): string {
+  return jobId.slice(0, jobId.indexOf("@"));
+}
+
 /** The kind of the actor that observes a job: the part after its last `@`. */
 export function kindOfObserver(observer: ActorId): string {
   return observer.slice(observer.lastIndexOf("@") + 1);

@@ -6,7 +6,7 @@ import type { AheadFinding } from "./ahead.ts";
 import type { ProblemKind } from "./problems.ts";
 import type { RunEnds } from "./run/streak.ts";
 import type { ScheduleSpec } from "./spec.ts";
-import type { Undeclared } from "./state.ts";
+import type { Undeclared, WaitingRetry } from "./state.ts";
 
 /** The messages that a schedule actor handles. */
 export type ScheduleMessage =
@@ -23,6 +23,10 @@ export type ScheduleMessage =
   } & RunEnds)
   /** One of its jobs has ended. `leavesWork`: it may have left undos or children (schedule.H9). */
   | { readonly kind: "job-over"; readonly jobId: string; readonly leavesWork?: true }
+  /** A job of an ended run waits to run again. Refused if too many do. */
+  | ({ readonly kind: "retried" } & WaitingRetry)
+  /** These jobs no longer wait: the answer to `release`. */
+  | { readonly kind: "released"; readonly jobIds: readonly string[] }
   /** An earlier version has indexed it in another way. */
   | { readonly kind: "reindex" }
   /** No code declares it any more; null: some does again. */
@@ -74,5 +78,7 @@ export type ScheduleEffect =
   | { readonly kind: "look"; readonly jobIds: readonly string[]; readonly quotas: boolean }
   /** Log that a problem has begun or ended. */
   | { readonly kind: "log"; readonly about: ProblemKind | "end"; readonly text: string }
+  /** Let these retried jobs start; reply with `released`. */
+  | { readonly kind: "release"; readonly jobIds: readonly string[] }
   /** Cancel these jobs. */
   | { readonly kind: "cancel"; readonly jobIds: readonly string[] };

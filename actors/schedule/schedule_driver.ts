@@ -32,6 +32,8 @@ export interface ScheduleDriverOptions {
   readonly refreshQuotas: () => Promise<void>;
   /** Sends a message to a job. */
   readonly sendToJob: (job: ActorId, message: JobMessage) => void;
+  /** Lets a retried job start, and tells whether it no longer waits. May reject. */
+  readonly release: (job: ActorId) => Promise<boolean>;
   /** Sends a message to a flow. */
   readonly sendToFlow: (flow: ActorId, message: FlowMessage) => void;
 }
@@ -64,11 +66,21 @@ export class ScheduleDriver {
         }
         return;
       }
+      case "release":
+        return void this.#release(effect.jobIds, snapshot.id);
       case "log":
         return this.#log(effect, scheduleIdOf(snapshot.id));
       default:
         return unreachable(effect);
     }
+  }
+
+  /** The schedule repeats what isn't confirmed (schedule.H10). */
+  async #release(jobIds: readonly string[], schedule: ActorId): Promise<void> {
+    const { release, send } = this.options;
+    const areFree = await Promise.all(jobIds.map((id) => release(actorId(id)).catch(reportIfBug)));
+    const released = jobIds.filter((_, at) => areFree[at]);
+    if (released.length > 0) send(schedule, { kind: "released", jobIds: released });
   }
 
   #log({ about, text: detail }: ScheduleEffect & { kind: "log" }, schedule: string): void {

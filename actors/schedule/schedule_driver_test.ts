@@ -30,6 +30,7 @@ function setup(stored: readonly Snapshot[] = []) {
   const reads: string[][] = [];
   const store = { down: false };
   const driver = new ScheduleDriver({
+    release: () => Promise.resolve(true),
     refreshQuotas: () => Promise.resolve(),
     clock,
     log: () => {},

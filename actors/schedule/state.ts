@@ -12,6 +12,12 @@ export interface WaitingFire {
   readonly dueAtMs: number;
 }
 
+/** A job that waits to run again, and the run to which it belongs. */
+export interface WaitingRetry {
+  readonly jobId: string;
+  readonly runId: string;
+}
+
 /**
  * `active`: it fires; `paused`: by a user, by its declaration, or after failures; `ended`: there are no more occurrences; `deleted`: users
  * don't see it any more.
@@ -63,6 +69,10 @@ export interface ScheduleState {
   readonly open: readonly string[];
   /** Oldest first. */
   readonly waiting: readonly WaitingFire[];
+  /** Jobs that wait to run again, oldest first (run/retries.ts); absent: none. */
+  readonly retries?: readonly WaitingRetry[];
+  /** The run of the job that it has released last; absent: none. */
+  readonly lastRetried?: string;
   /** The first fire of a catch-up, until all its fires and those behind them have ended; absent or null: none. */
   readonly catchUpFromMs?: number | null;
   /** How its runs ended, if failures can pause it or raise an alert; absent: nothing was counted. Above 0 while paused: they did. */
@@ -89,7 +99,7 @@ export const UNDECLARED_PAUSE_NOTE = "no handler declares it any more";
 export const OPEN_MAX = 100;
 /** Fires that may wait behind a catch-up, besides its own, so that one without progress ends. */
 export const BEHIND_MAX = 100;
-/** Fires that may wait; further ones are skipped. */
+/** Fires that may wait, and retries; further fires are skipped, and further retries ask again. */
 export const WAITING_MAX = 1_000;
 
 /** How often open jobs are checked while fires wait for them, ms, in case their notification was lost in a crash. */

@@ -36,6 +36,7 @@ import { encodeBody } from "./codec.ts";
 import { fireId, scheduleIdOf } from "./ids.ts";
 import { Coming } from "./run/coming.ts";
 import { Notes } from "./run/notes.ts";
+import { isRetryOpen, letsRetriesPass, mayOverlap, retriesToRelease } from "./run/retries.ts";
 import { draftsOfRun, jobsOf, runDraftCount, runId } from "./run/run.ts";
 import { NO_STREAK, type RunEnds, withEnds, withRun } from "./run/streak.ts";
 import type { Decision } from "./ledger.ts";
@@ -60,6 +61,7 @@ import {
   UNREADABLE_PROBLEM_MS,
   WAITING_MAX,
   type WaitingFire,
+  type WaitingRetry,
 } from "./state.ts";
 import type { DueRange, TimedOccurrence } from "./timetable.ts";
 
@@ -129,10 +131,36 @@ export class ScheduleTransition {
     this.set(afterFinding(this.#state, finding, { timetable: this.#coming.timetable, nowMs }));
   }
 
-  /** These jobs are no longer open. */
-  over(jobIds: readonly string[]): void {
-    const open = this.#state.open.filter((id) => !jobIds.includes(id));
+  /** These runs are no longer open, unless a job of theirs is being released (schedule.H10). */
+  over(runIds: readonly string[]): void {
+    const kept = new Set(retriesToRelease(this.#state).map((one) => one.runId));
+    const open = this.#state.open.filter((id) => !runIds.includes(id) || kept.has(id));
     if (open.length < this.#state.open.length) this.set({ open });
+  }
+
+  /** True while retried jobs are listed. */
+  get hasRetries(): boolean {
+    return Boolean(this.#state.retries?.length);
+  }
+
+  /** Repeats the releases that have not been confirmed. */
+  releaseAgain(): void {
+    this.#release(retriesToRelease(this.before));
+  }
+
+  #release(retries: readonly WaitingRetry[]): void {
+    if (retries[0] === undefined) return;
+    this.set({ lastRetried: retries[0].runId });
+    this.#effects.push({ kind: "release", jobIds: retries.map(({ jobId }) => jobId) });
+  }
+
+  /** Opens the run of the oldest retry, if nothing is open (schedule.H10). */
+  #openRetry(): void {
+    const { retries: [first] = [], open, waiting } = this.#state;
+    if (first === undefined || open.length > 0 || letsRetriesPass(this.#state)) return;
+    // Waiting fires and retries take turns, so that neither starves.
+    const followsFire = this.before.open.length > 0 && !isRetryOpen(this.before);
+    if (waiting.length === 0 || followsFire) this.set({ open: [first.runId] });
   }
 
   /** Requests a check of which jobs have ended, and how, and of quotas. */
@@ -175,6 +203,7 @@ export class ScheduleTransition {
   /** Decides everything that is due, and creates the jobs that are possible (schedule.H1). */
   decide(): void {
     if (this.#state.state !== "active") return;
+    if (this.#state.waiting.length > 0) this.#openRetry();
     this.#makeWaiting();
     // A run that blocks a fire may end until then.
     const blocked = { untilMs: this.scene.context.nowMs };
@@ -298,7 +327,11 @@ export class ScheduleTransition {
 
   /** The resulting step; without a commit when nothing changed. */
   step(reply: ScheduleReply = { kind: "done" }): ScheduleStep {
+    this.#openRetry();
+    const earlier = new Set(retriesToRelease(this.before));
+    this.#release(retriesToRelease(this.#state).filter((one) => !earlier.has(one)));
     this.#settle();
+    this.#wakeForRetries();
     this.#reportProblems();
     const effects = this.#effects;
     const changed = this.#notes.hasLines || !sameState(this.#state, this.before);
@@ -335,6 +368,13 @@ export class ScheduleTransition {
     const againMs = waiting.length === 0 ? Infinity : blocked ? nowMs + LOOK_EVERY_MS : nowMs;
     const decideAtMs = readable ? this.#wakeFor(next) : this.#markUnreadable();
     this.set({ wakeAtMs: Math.min(decideAtMs, againMs, this.#calendarsLookMs) });
+  }
+
+  /** Retries go on while it is paused or has ended. */
+  #wakeForRetries(): void {
+    if (!this.hasRetries) return;
+    const lookAtMs = this.scene.context.nowMs + LOOK_EVERY_MS;
+    this.set({ wakeAtMs: Math.min(this.#state.wakeAtMs ?? Infinity, lookAtMs) });
   }
 
   /** Counted from its creation, so that schedules don't all wake at once, and other messages change nothing. */
@@ -412,7 +452,10 @@ export class ScheduleTransition {
     if (this.#isBlocked && !makesRoom) this.#countBlocked(one.atMs, "overlap");
     if (this.#waitsBehind()) return this.#wait(one);
     if (spec.overlap === "allow" || this.#isIdle) return this.#makeOrWait(one);
-    switch (spec.overlap) {
+    // A row of retries must not take the place of all regular runs.
+    const isBehindRetries = this.hasRetries && isRetryOpen(this.#state) && !mayOverlap(this.#state);
+    const skips = spec.overlap === "skip" || spec.overlap === "skip-unstarted";
+    switch (skips && isBehindRetries ? "queue-one" : spec.overlap) {
       case "skip":
       case "skip-unstarted":
         return this.#notes.decided(one, "skipped-overlap");
@@ -482,7 +525,7 @@ export class ScheduleTransition {
     const { spec, open } = this.#state;
     const tracked = spec.overlap !== "allow" && decision !== "backfilled";
     const counts = countsFailures(spec) && decision !== "backfilled";
-    const observed = counts || tracked && mayWait(spec);
+    const observed = counts || tracked && (mayWait(spec) || this.hasRetries);
     const isCaughtUp = spec.misfire.policy === "catch-up" &&
       isMissed(fire, this.scene.context.nowMs);
     const belated = decision === "backfilled" || isCaughtUp;

@@ -91,7 +91,7 @@ class Pass {
 
   async #blocked(id: ActorId, job: JobState): Promise<Verdict> {
     const [blocker] = blockersOf(job);
-    if (blocker === undefined) return undefined;
+    if (blocker === undefined || blocker === "schedule") return undefined;
     if (blocker === "parents") {
       return await some(await this.scene.parentsOf(job), (one) => this.#job(one, "its result"));
     }

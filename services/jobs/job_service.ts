@@ -102,6 +102,7 @@ import { keyWithin } from "./submit/unique_ids.ts";
 import { rerunJob, RERUNS_IN_FLIGHT_MAX } from "./rerun/rerun.ts";
 import { repairForFlow } from "./in_flow/repair.ts";
 import { RetryWarnings } from "./retry_warnings.ts";
+import { readScheduledRoot } from "./scheduled_root.ts";
 import { refusalOfChild, refusalOfStanding, Standings } from "./standing.ts";
 import { prepareAmendment } from "./amendment.ts";
 import { amendOutsideCircles } from "./awaited_parents.ts";
@@ -355,11 +356,13 @@ class Jobs implements JobService {
     const { fromStep, atMs, followUp } = terms;
     const { parents } = terms;
     const renewed = parents ? { parents } : await readNewParents(this.#system, id, options);
+    const root = await readScheduledRoot(this.#system, id);
     const mayKeepKeys = () => this.#deps.versions.allows("keptKeys");
     if (fromStep !== undefined) {
       const unmet = await this.#repairKeptCalls(id, terms);
       if (unmet !== undefined) return unmet;
-      const ask = (message: JobMessage) => this.#ask(id, message);
+      const ask = (message: JobMessage) =>
+        this.#ask(id, message.kind === "rerun" ? { ...message, ...root } : message);
       const deps = { ...this.#deps, mayKeepKeys, ask };
       return await rerunJob(deps, id, { ...asked, ...renewed, ...wait, fromStep, atMs, followUp });
     }
@@ -377,6 +380,7 @@ class Jobs implements JobService {
       ...terms,
       ...renewed,
       ...wait,
+      ...root,
       ...cleared,
     });
   }

@@ -5,6 +5,7 @@
 import { orderedKeyOf } from "../../actors/job/submitting/callers_turns.ts";
 import { isControlHandler } from "../../actors/queue/own_traffic.ts";
 import { blockersOf } from "../../actors/job/blockers.ts";
+import { scheduleOfRun } from "../../actors/schedule/ids.ts";
 import { decodeJob, JOB_KIND, laneOfJob } from "../../actors/job/codec.ts";
 import { withBreaches } from "../../actors/job/deadlines/sla.ts";
 import { deferredEndOf } from "../../actors/job/failure/hold.ts";
@@ -77,6 +78,12 @@ export function waitingOf(job: JobState, context: RecordContext): JobWaitReason 
     const advice = job.afterParentsMs === undefined ? "" : RERUN_ADVICE;
     const detail = `it waits for its parents in the flow ${flow}${advice}`;
     return { reason: "flow-parents", detail };
+  }
+  if (blocker === "schedule" && job.runAtMs <= nowMs) {
+    const detail = `it waits until no other run of the schedule ${
+      scheduleOfRun(job.awaitsSchedule!)
+    } is unfinished`;
+    return { reason: "concurrency-limit", detail };
   }
   if (blocker === "turn") {
     const key = orderedKeyOf(job.spec).concurrencyKey;

@@ -106,6 +106,14 @@ export const FEATURES = {
       advice: "let these jobs complete, or purge them",
     },
   },
+  retriedRuns: {
+    title: "retried jobs that wait for another run of their schedule",
+    stored: {
+      kind: JOB_KIND,
+      preventsRollback: (snapshot) => decodeJob(snapshot).awaitsSchedule !== undefined,
+      advice: "let these jobs start, or cancel them",
+    },
+  },
   longMailboxes: {
     title: "jobs with many unread signals",
     stored: {

@@ -206,6 +206,7 @@ export class SimProcess {
       mayMarkHandled: () => true,
       mayPageSignals: () => true,
       mayKeepKeys: () => true,
+      mayAwaitSchedule: () => true,
       failureJobOf: () => undefined,
       keyRules: {
         inherits: () => false,

@@ -102,3 +102,22 @@ for (const above of ["parent", "flow"]) {
     assert.deepEqual(keys, [keys[0], keys[0]]);
   });
 }
+
+Deno.test("a retried run waits for its schedule only when every node could release it", async () => {
+  const { client, pass } = rerunNode({}, () => ({ main: (ctx) => ctx.sleep("1h") }));
+  await client.schedules.put("sync", { every: "1m", job: { name: "main" } });
+  await pass("70s");
+  const first = client.job((await client.jobs({ scheduleId: "sync" })).jobs[0]!.id);
+  const waitingAfterRetry = async () => {
+    await first.cancel();
+    await pass("1m");
+    await first.retry({ fromStart: true });
+    await pass("1s");
+    return (await first.get()).waiting?.reason;
+  };
+  {
+    using _gate = closedGate();
+    assert.equal(await waitingAfterRetry(), undefined);
+  }
+  assert.equal(await waitingAfterRetry(), "concurrency-limit");
+});

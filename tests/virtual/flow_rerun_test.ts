@@ -209,7 +209,7 @@ Deno.test("the past runs of a schedule each keep their order", async () => {
   await pass("150m");
   terms.version = "new";
   await told("retry-all --schedule etl --from-start --yes");
-  await pass("2m");
+  await pass("3m");
   const { jobs } = await client.jobs({ scheduleId: "etl" });
   const results = jobs.filter(({ id }) => id.endsWith("/a")).map(({ result }) => result);
   assert.deepEqual([results.length > 1, new Set(results)], [true, new Set(["new b a"])]);

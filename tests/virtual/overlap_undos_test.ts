@@ -61,3 +61,12 @@ Deno.test("a failed run counts at once, while it is being undone", async () => {
   await pass("95s");
   assert.equal((await ask("GET /schedule/sync"))["state"], "paused");
 });
+
+for (const [overlap, job] of CASES) {
+  Deno.test(`with ${overlap}, no undo of a flow's ${job.name} takes back the next run's work`, async () => {
+    const flow = { jobs: [{ key: "a", job }] };
+    const { effects, pass } = await setup({ overlap, job: undefined, flow }, job);
+    await pass("190s");
+    assert.deepEqual(effects.slice(0, 3), ["take", "release", "take"]);
+  });
+}

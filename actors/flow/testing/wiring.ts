@@ -6,4 +6,7 @@ import { PLAIN_SETTINGS } from "../../job/testing/wiring.ts";
 import { flowBehaviour } from "../behaviour.ts";
 
 /** Flows on a node without alerts. */
-export const plainFlowBehaviour = flowBehaviour(() => [], PLAIN_SETTINGS);
+export const plainFlowBehaviour = flowBehaviour(() => [], {
+  settings: PLAIN_SETTINGS,
+  mayAwaitSchedule: () => true,
+});

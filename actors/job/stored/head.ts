@@ -71,7 +71,7 @@ const ENDS: readonly AttemptEnd[] = ["ok", "error", "timeout", "lost", "cancelle
  * L and Q are taken, and not read · U its failure is handled · O the jobs of its onFailure ·
  * H its completion by hand (state.ts) · Y it runs without its parent · X its unheard waits (unheard.ts) ·
  * Z it keeps its id · W it has old deadlines · I when its latest item came ·
- * D from when its sla.cancelAfter counts · E when the late items of its list expire.
+ * D from when its sla.cancelAfter counts · E when the late items of its list expire · A the job whose schedule it awaits.
  */
 const KNOWN = new Set("yoswclmbfrhpkveaxngzuidFTJ_");
 /** The stored number of the reason for waiting is its index here, from 1 on: append only. */
@@ -117,6 +117,7 @@ function annotationsOf(job: JobState): Record<string, unknown> {
   if (attempts.some(workerOf)) notes.w = attempts.map(workerOf);
   if (job.lastJoin !== undefined) notes.j = job.lastJoin;
   if (job.afterParentsMs !== undefined) notes.P = job.afterParentsMs;
+  if (job.awaitsSchedule) notes.A = job.awaitsSchedule;
   if (job.cancelFromMs !== undefined) notes.D = job.cancelFromMs;
   if (job.lateItemsExpireAtMs !== undefined) notes.E = job.lateItemsExpireAtMs;
   if (job.putOff !== undefined) notes.M = job.putOff.fromMs - birthMs;
@@ -243,6 +244,7 @@ export function decodeHead(
       ? null
       : createdAtMs + annotations.number("g", 0);
   }
+  if (annotations.raw("A") !== undefined) job.awaitsSchedule = actorId(annotations.text("A", ""));
   if (annotations.raw("P") !== undefined) job.afterParentsMs = annotations.number("P", 0);
   if (annotations.raw("D") !== undefined) job.cancelFromMs = annotations.number("D", 0);
   if (annotations.raw("E") !== undefined) job.lateItemsExpireAtMs = annotations.number("E", 0);

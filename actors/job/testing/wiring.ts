@@ -45,6 +45,7 @@ export const PLAIN_TERMS: JobTerms = {
   mayMarkHandled: () => true,
   mayPageSignals: () => true,
   mayKeepKeys: () => true,
+  mayAwaitSchedule: () => true,
   failureJobOf: () => undefined,
   lastPassed: () => undefined,
   failsOnMismatch: false,

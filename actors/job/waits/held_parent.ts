@@ -1,7 +1,7 @@
 /**
  * HeldParent: a job that is retried takes the last place of its ordered key, and its attached children wait with it.
  * So do its undos, if it ends before its turn. One that first waits for its parents in a flow has no place yet, and holds
- * them from its retry on.
+ * them from its retry on. So does one that waits for its schedule.
  *
  * Intuition: children take no place, so they would run beside the job that has the turn. Whoever is about to retry or
  * create one asks the job first. A held job notes that, and repeats the news when it is no longer held.
@@ -36,6 +36,7 @@ const REMINDER_AFTER_MS = 600_000;
 
 export function isHeldParent(job: JobState): boolean {
   if (job.waits === undefined) return false;
+  if (isBlockedBy(job, "schedule")) return true;
   if (isBlockedBy(job, "turn")) return job.finishedAtMs === null || isUndoing(job);
   return job.waits.holdsChildren === true && isBeforePlace(job);
 }

@@ -64,6 +64,12 @@ export interface Leftovers {
   readonly hasDeadlines: boolean;
 }
 
+/** A job that waits for its schedule, and the time that it had then (../schedule_overlap.ts). */
+export interface RetriedJob {
+  readonly jobId: ActorId;
+  readonly runAtMs: number;
+}
+
 /** The content of an entry. */
 export interface ChildNews {
   readonly ended?: {
@@ -104,6 +110,7 @@ export interface ChildNews {
   readonly late?: ActorId | undefined;
   /** What the repair of the job `from` has left to do (../follow_up.ts). */
   readonly followUp?: FollowUp & { readonly from: ActorId } | undefined;
+  readonly retried?: RetriedJob | undefined;
   /** A job that may leave records behind (../leftovers.ts). */
   readonly leftovers?: Leftovers | undefined;
   /** The fan-outs of a parent's earlier run. Their journals can be too many to delete in one commit. */
@@ -135,6 +142,16 @@ export function draftOfChildNews(
     `${from}${CHILD_NEWS_MARK}${topic}${nowMs.toString(36)}-${version.toString(36)}`,
   );
   return draftOfEntry(CHILD_OUTBOX, { id, content, nowMs });
+}
+
+/** The entry that brings a job to its schedule at its time, or at `nowMs` if that is later (job.SO1). */
+export function draftOfRetried(
+  retried: RetriedJob,
+  { nowMs, version = 0 }: { readonly nowMs: number; readonly version?: number },
+): Omit<Draft, "shard"> {
+  const { jobId: from, runAtMs } = retried;
+  const name = { from, nowMs: Math.max(nowMs, runAtMs), version, topic: "overlap-" };
+  return draftOfChildNews(name, { retried });
 }
 
 /** `step`, which finishes the job `before`, its undos or its winding down, runs it again or continues it, with what its parent and children have to hear. */

@@ -35,6 +35,7 @@ import {
   hasLargeChild,
   keysAfterDeletionOf,
   type Leftovers,
+  type RetriedJob,
   skippedEndOf,
 } from "./outbox.ts";
 import { isRetrying, pacesOf } from "./pace.ts";
@@ -65,6 +66,7 @@ type Item =
   | { readonly kind: "pass-on" | "late" }
   | { readonly kind: "judged"; readonly parent: ActorId; readonly handled: boolean }
   | { readonly kind: "leftovers"; readonly job: Leftovers }
+  | { readonly kind: "retried"; readonly job: RetriedJob }
   | { readonly kind: "follow-up"; readonly followUp: FollowUp }
   | { readonly kind: "retry" } & ChildRetry
   | { readonly kind: "drop"; readonly streams: readonly string[] };
@@ -88,6 +90,8 @@ export interface ChildNewsOptions {
   readonly settleLateJob: (id: ActorId) => Promise<void>;
   /** Lets the deadlines and the key of a deleted job end. Rejects likewise. */
   readonly endLeftovers: (job: Leftovers) => Promise<void>;
+  /** Rejects likewise. */
+  readonly listRetry: (job: RetriedJob) => Promise<void>;
   /** Rejects likewise. */
   readonly followUp: (followUp: FollowUp) => Promise<void>;
   /** Tells a unique key that its job has wound down. The key also asks by itself, so this may be lost. */
@@ -120,6 +124,7 @@ export class ChildNewsDriver {
       else if (item.kind === "late") await this.#options.settleLateJob(id);
       else if (item.kind === "leftovers") await this.#options.endLeftovers(item.job);
       else if (item.kind === "follow-up") await this.#options.followUp(item.followUp);
+      else if (item.kind === "retried") await this.#options.listRetry(item.job);
       else if (item.kind === "over") this.#options.tellKey(item.key, id);
       else if (item.kind === "recheck") await this.#recheck(id);
       else if (item.kind === "remind") await this.#remind(id);
@@ -512,6 +517,9 @@ function itemsOf(
   if (news.followUp) {
     const { from: to, ...followUp } = news.followUp;
     return [{ to, item: { kind: "follow-up", followUp } }];
+  }
+  if (news.retried) {
+    return [{ to: news.retried.jobId, item: { kind: "retried", job: news.retried } }];
   }
   if (news.remind) return [{ to: news.remind, item: { kind: "remind" } }];
   const { ended, fill, cancel = [], revoke, stopLine, retry, drop, check = [], passOn } = news;

@@ -46,6 +46,7 @@ async function messagesOfRetry(
       quotas: NO_QUOTAS,
       passOnSignals: () => Promise.resolve(),
       settleLateJob: () => Promise.resolve(),
+      listRetry: () => Promise.resolve(),
       followUp: () => Promise.resolve(),
       endLeftovers: () => Promise.resolve(),
       tellKey() {},

@@ -59,6 +59,7 @@ for (const [what, job] of Object.entries(WAITS_FOR)) {
       quotas: NO_QUOTAS,
       passOnSignals: () => Promise.resolve(),
       settleLateJob: () => Promise.resolve(),
+      listRetry: () => Promise.resolve(),
       followUp: () => Promise.resolve(),
       endLeftovers: () => Promise.resolve(),
       tellKey: (_key, jobId) => void told.push(jobId),

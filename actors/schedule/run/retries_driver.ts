@@ -1,0 +1,48 @@
+/**
+ * RetriesDriver: brings a retried job to its schedule's list (job.SO1), and releases it (schedule.H10).
+ * @module
+ */
+import { unanswered } from "../../../runtime/actor/unanswered.ts";
+import type { ActorId } from "../../../runtime/ids.ts";
+import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
+import { ifReadable } from "../../../runtime/unreadable.ts";
+import { JOB_KIND } from "../../job/codec.ts";
+import type { JobMessage, JobReply } from "../../job/messages.ts";
+import { ownJob } from "../../job/ownership.ts";
+import { draftOfRetried, type RetriedJob } from "../../job/waits/outbox.ts";
+import { decodeSchedule, SCHEDULE_KIND } from "../codec.ts";
+import { scheduleActorId, scheduleOfRun } from "../ids.ts";
+import type { ScheduleMessage, ScheduleReply } from "../messages.ts";
+import { letsRetriesPass, runOfJob } from "./retries.ts";
+
+/** When a job asks again whose schedule's list is full, ms. */
+const ASK_AGAIN_MS = 60_000;
+
+type System = Pick<ActorSystem, "read" | "ref" | "create">;
+
+/** Does nothing if the job no longer waits, or has got another time. Rejects if it has to be repeated. */
+export async function listRetry(system: System, retried: RetriedJob, nowMs: number): Promise<void> {
+  const { jobId, runAtMs } = retried;
+  const job = ownJob(await system.read(jobId), {});
+  if (!job?.awaitsSchedule || job.runAtMs !== runAtMs) return;
+  const id = scheduleActorId(scheduleOfRun(job.awaitsSchedule));
+  const stored = await system.read(id);
+  const schedule = stored && ifReadable(() => decodeSchedule(stored));
+  if (schedule === undefined || letsRetriesPass(schedule)) {
+    if (await releaseRetry(system, jobId)) return;
+    throw new Error(`the job ${jobId} didn't answer`);
+  }
+  const outcome = await system.ref<ScheduleMessage, ScheduleReply>(SCHEDULE_KIND, id)
+    .ask({ kind: "retried", jobId, runId: runOfJob(job.awaitsSchedule) });
+  if (outcome.kind !== "replied") throw new Error(`the schedule ${id} didn't answer`);
+  if (outcome.reply.kind !== "refused") return;
+  const later = draftOfRetried(retried, { nowMs: nowMs + ASK_AGAIN_MS });
+  await system.create({ ...later, needsRoom: false });
+}
+
+/** Tells whether the job no longer waits. Rejects with `Fault`. */
+export async function releaseRetry(system: Pick<System, "ref">, jobId: ActorId): Promise<boolean> {
+  const outcome = await system.ref<JobMessage, JobReply>(JOB_KIND, jobId)
+    .ask({ kind: "schedule-free" });
+  return outcome.kind === "replied" || !["busy", "unknown"].includes(unanswered(outcome).kind);
+}
