@@ -4,7 +4,7 @@
  */
 import type { WorkerKey } from "../actors/declaration/worker_handler.ts";
 import { SUBMITTED_ACTORS_MAX, TOO_MANY_SUBMITTED } from "../actors/job/submitting/submission.ts";
-import { LikelyIds } from "../actors/job/submitting/pairing.ts";
+import { GivenIds } from "../actors/job/submitting/pairing.ts";
 import { type ReadSubmission, SubmissionRefused } from "../actors/job/submitting/submit_call.ts";
 import { covers } from "../actors/queue/namespaces.ts";
 import type { AttemptHooks } from "../dispatch/workers/attempt_hooks.ts";
@@ -22,7 +22,7 @@ export function workerHooks(
   },
 ): AttemptHooks {
   const spans = traces && new AttemptTraces(traces);
-  const idsOfReruns = new WeakMap<object, LikelyIds>();
+  const idsOfReruns = new WeakMap<object, GivenIds>();
   return {
     began: (order) => {
       submissions.began(order);
@@ -43,7 +43,7 @@ export function workerHooks(
       const read = withinKey(submissions.check, key);
       const submission = read(call, { jobId, submitter, count: number });
       if (submitter.earlier === undefined) return submission.id;
-      const ids = idsOfReruns.get(order) ?? new LikelyIds(submitter.earlier);
+      const ids = idsOfReruns.get(order) ?? new GivenIds(submitter.earlier);
       idsOfReruns.set(order, ids);
       return ids.of(submission);
     },

@@ -29,7 +29,7 @@ import {
   TOO_MANY_SUBMITTED,
 } from "../../actors/job/submitting/submission.ts";
 import { inSubmitOrder, type PlacedCall } from "../../actors/job/submitting/submit_order.ts";
-import { LikelyIds } from "../../actors/job/submitting/pairing.ts";
+import { GivenIds } from "../../actors/job/submitting/pairing.ts";
 import type { WaitAnswer, WaitRequest } from "../../actors/job/attempt/waits.ts";
 import { checkedRequest, type ReadCall, withChildren } from "./children.ts";
 import { type PublisherOf, whyMayNotSubmit } from "./submit_permissions.ts";
@@ -58,7 +58,7 @@ interface AttemptSubmissions extends Omit<CallOrigin, "submitter"> {
   restored: Set<string> | null;
   refusal: SubmissionRefused | undefined;
   /** Only in a rerun. */
-  ids?: LikelyIds;
+  ids?: GivenIds;
 }
 
 /** An attempt that has begun. */
@@ -162,7 +162,7 @@ export class Submissions {
     try {
       const submission = this.#take(attempt, call);
       const earlier = attempt.submitter?.earlier;
-      return earlier ? (attempt.ids ??= new LikelyIds(earlier)).of(submission) : submission.id;
+      return earlier ? (attempt.ids ??= new GivenIds(earlier)).of(submission) : submission.id;
     } catch (error) {
       attempt.refusal ??= error as SubmissionRefused; // (executor.SU2)
       throw error;

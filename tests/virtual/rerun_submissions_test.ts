@@ -118,13 +118,56 @@ Deno.test("a call that has always had a key doesn't take the place of an equal o
   assert.deepEqual([await mend(["keyed", "plain"]), await ids()], [[], old]);
 });
 
-Deno.test("the log corrects an id that later calls have proved wrong", async () => {
+Deno.test("an id that later calls prove wrong holds the job", async () => {
   const { mend, job, log } = await mailing(
     ["1h"],
     (ctx, delay) => ctx.submit("mail", { to: "a" }, { delay }),
   );
+  const { submitted: [old] = [] } = await job.get();
   await mend(["2h", "1h"]);
-  assert.ok((await log()).includes(`but that job is ${(await job.get()).submitted?.[0]}.`));
+  const { state, error } = await job.get();
+  assert.notEqual(state, "completed");
+  assert.match(error!.message, /has returned the id .* for "mail".* a later call.*--accept-change/);
+  await mend([], { acceptChange: true });
+  const { submitted: [added, kept] = [] } = await job.get();
+  assert.equal(kept, old);
+  assert.ok((await log()).includes(`but that job is ${added}`));
+});
+
+Deno.test("that job gets the right ids in a rerun that makes the unchanged call first", async () => {
+  const { mend, ids, job } = await mailing(
+    ["1h"],
+    (ctx, delay) => ctx.submit("mail", { to: "a" }, { delay }),
+  );
+  const [old] = await ids();
+  await mend(["2h", "1h"]);
+  await mend(["1h", "2h"]);
+  assert.deepEqual([await ids(), (await ids())[0]], [(await job.get()).submitted, old]);
+});
+
+Deno.test("other options hold no job if the ids are right", async () => {
+  const { mend, ids, job } = await mailing(
+    ["1h", "1h"],
+    (ctx, delay) => ctx.submit("mail", { to: "a" }, { delay }),
+  );
+  const old = await ids();
+  for (const delays of [["2h", "3h"], ["2h", "1h"], ["1h", "1h", "2h"]]) {
+    await mend(delays);
+    assert.deepEqual([await ids(), (await ids()).slice(0, 2)], [(await job.get()).submitted, old]);
+  }
+});
+
+Deno.test("an equal call before an old one gets the id of a job of its own", async () => {
+  const withNewKey = (ctx: HandlerContext, to: string) =>
+    ctx.submit("mail", { to: to[0] }, to === "d!" ? { key: "k" } : {});
+  for (const added of ["d", "d!"]) {
+    const { mend, ids, job } = await mailing(["x", "d"], withNewKey);
+    for (const sent of [["d"], []]) {
+      assert.deepEqual(await mend([added, "d"]), sent);
+      assert.deepEqual(await ids(), (await job.get()).submitted);
+      assert.equal(new Set(await ids()).size, 2);
+    }
+  }
 });
 
 Deno.test("an added call that equals an earlier one gets the id of its own job", async () => {

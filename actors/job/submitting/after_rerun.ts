@@ -5,8 +5,8 @@
 import { type ErrorReport, REPLAY_MISMATCH } from "../attempt/error.ts";
 import type { JobState } from "../state.ts";
 import type { FromStep } from "../waits/state.ts";
-import { differenceOf, doubtfulPairOf, LikelyIds, pairsOf } from "./pairing.ts";
-import type { KnownJob, Submission } from "./submission.ts";
+import { differenceOf, doubtfulPairOf, pairingOf } from "./pairing.ts";
+import type { EarlierJobs, KnownJob, Submission } from "./submission.ts";
 
 interface Submitted {
   readonly added: readonly Submission[];
@@ -17,22 +17,41 @@ interface Submitted {
   readonly fromStep: FromStep;
 }
 
-/** The error that holds a job whose rerun may be about to submit a job twice; undefined: there is no doubt. */
+/** The error that holds a job whose rerun may submit a job twice, or has got a wrong id; undefined: there is no doubt. */
 export function doubtAfterRerun(
   { waits, run }: JobState,
   submissions: readonly Submission[] = [],
 ): ErrorReport | undefined {
   const earlier = waits?.fromStep?.earlier;
   if (earlier === undefined) return undefined;
-  const change = `the times in the submissions of run ${run}`;
-  const doubt = !waits!.accepted?.includes(change) && doubtfulPairOf(submissions, earlier);
+  for (const [what, doubtOf] of [["times", doubtOfTimes], ["ids", doubtOfIds]] as const) {
+    const change = `the ${what} in the submissions of run ${run}`;
+    const message = !waits!.accepted?.includes(change) && doubtOf(submissions, earlier);
+    if (message) return { name: REPLAY_MISMATCH, message, details: { change } };
+  }
+  return undefined;
+}
+
+function doubtOfIds(submissions: readonly Submission[], earlier: EarlierJobs): string | undefined {
+  const [wrong] = pairingOf(submissions, earlier).wrongIds;
+  return wrong &&
+    `ctx.submit has returned the id ${wrong[1]} for "${wrong[0].job.name}", but a later call ` +
+      "has proved that wrong, so nothing is submitted yet. If the handler doesn't use such ids, " +
+      "retry with acceptChange (--accept-change). Otherwise make the unchanged calls first, " +
+      "deploy, and rerun the job from the same step";
+}
+
+function doubtOfTimes(
+  submissions: readonly Submission[],
+  earlier: EarlierJobs,
+): string | undefined {
+  const doubt = doubtfulPairOf(submissions, earlier);
   if (!doubt) return undefined;
-  const message = `the payload that this rerun submits to "${doubt.call.job.name}" differs from ` +
+  return `the payload that this rerun submits to "${doubt.call.job.name}" differs from ` +
     `that of the earlier job ${doubt.job.id} only in a time, or in a number that looks like one, ` +
     "so nothing is submitted yet. If it is the same job, give that call of ctx.submit a key, and " +
     "deploy. To create all such jobs beside the earlier ones, retry with acceptChange " +
     "(--accept-change)";
-  return { name: REPLAY_MISMATCH, message, details: { change } };
 }
 
 export function submittedAfterRerun(
@@ -40,16 +59,14 @@ export function submittedAfterRerun(
   fromStep: FromStep,
 ): Submitted {
   const { submitted, earlier } = fromStep;
-  const pairs = pairsOf(submissions, earlier ?? { jobs: [] });
+  const { pairs, wrongIds } = pairingOf(submissions, earlier ?? { jobs: [] });
   const added = submissions.filter((one) => !pairs.has(one) && !submitted.includes(one.id));
   const ids = submissions.map((one) => (pairs.get(one) ?? one).id);
-  const likely = earlier && new LikelyIds(earlier);
   const lines = submissions.flatMap((one, at) => {
-    const given = likely?.of(one) ?? one.id;
-    const correction =
-      `ctx.submit has returned the id ${given} for "${one.job.name}", but that job ` +
-      `is ${ids[at]}${one.hasNewKey ? "" : ". If you use the id, give the call a key"}`;
-    return [whyWithheld(one, pairs.get(one)) ?? [], given === ids[at] ? [] : correction].flat();
+    const given = wrongIds.get(one);
+    const correction = given &&
+      `ctx.submit has returned the id ${given} for "${one.job.name}", but that job is ${ids[at]}`;
+    return [whyWithheld(one, pairs.get(one)) ?? [], correction ?? []].flat();
   });
   if (earlier === undefined) return { added, ids, lines, fromStep };
   const known = added.flatMap(({ id, traits, place, hasNewKey }) =>

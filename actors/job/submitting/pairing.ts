@@ -35,7 +35,7 @@ export function traitsOf(
 }
 
 /** The calls that make no job, each with the earlier job that it stands for. */
-export function pairsOf<Call extends KnownJob>(
+function pairsOf<Call extends KnownJob>(
   calls: readonly Call[],
   { jobs }: EarlierJobs,
 ): Map<Call, KnownJob> {
@@ -62,7 +62,7 @@ export function doubtfulPairOf<Call extends KnownJob>(
   calls: readonly Call[],
   earlier: EarlierJobs,
 ): { readonly call: Call; readonly job: KnownJob } | undefined {
-  const pairs = pairsOf(calls, earlier);
+  const { pairs } = pairingOf(calls, earlier);
   const left = new Set(earlier.jobs).difference(new Set(pairs.values()));
   for (const call of calls.filter((call) => !pairs.has(call))) {
     const job = left.values().find((job) => likenessOf(call, job) === LIKENESS.timelessPayload);
@@ -72,23 +72,49 @@ export function doubtfulPairOf<Call extends KnownJob>(
 }
 
 /** The ids that the handler gets for the calls of one attempt, each before the later calls are known. */
-export class LikelyIds {
-  /** The call that fits each old job best so far. */
-  readonly #takers = new Map<KnownJob, KnownJob>();
+export class GivenIds {
+  /** The earlier jobs that calls stand for, by the ids of these calls. */
+  readonly #taken = new Map<string, KnownJob>();
+  readonly #left: Set<KnownJob>;
 
-  constructor(private readonly earlier: EarlierJobs) {}
-
-  of({ id, traits, place, hasNewKey }: KnownJob): string {
-    const call = { id, traits, place, hasNewKey };
-    const jobs = this.earlier.jobs.filter((job) => {
-      const taker = this.#takers.get(job) ?? call;
-      return taker.id === id || fitOf(call, job) > fitOf(taker, job);
-    });
-    const job = pairsOf([call], { jobs }).get(call);
-    if (job === undefined) return id;
-    this.#takers.set(job, call);
-    return job.id;
+  constructor({ jobs }: EarlierJobs) {
+    this.#left = new Set(jobs);
   }
+
+  of(call: KnownJob): string {
+    return (this.jobOf(call) ?? call).id;
+  }
+
+  /** Undefined: the call makes a job. */
+  jobOf(call: KnownJob): KnownJob | undefined {
+    const job = this.#taken.get(call.id) ?? pairsOf([call], { jobs: [...this.#left] }).get(call);
+    if (job !== undefined && this.#left.delete(job)) this.#taken.set(call.id, job);
+    return job;
+  }
+}
+
+export interface Pairing<Call> {
+  /** As of {@link pairsOf}. */
+  readonly pairs: Map<Call, KnownJob>;
+  /** The calls that have got a wrong id, with that id. */
+  readonly wrongIds: Map<Call, string>;
+}
+
+/** Keeps to the ids that the handler has got, unless a call has taken a job that a later call is more like. */
+export function pairingOf<Call extends KnownJob>(
+  calls: readonly Call[],
+  earlier: EarlierJobs,
+): Pairing<Call> {
+  const ids = new GivenIds(earlier);
+  const given = new Map<Call, KnownJob>();
+  for (const call of calls) {
+    const job = ids.jobOf(call);
+    if (job !== undefined) given.set(call, job);
+  }
+  const best = pairsOf(calls, earlier);
+  if (totalLikeness(given) >= totalLikeness(best)) return { pairs: given, wrongIds: new Map() };
+  const wrong = calls.filter((call) => given.get(call) !== best.get(call));
+  return { pairs: best, wrongIds: new Map(wrong.map((one) => [one, (given.get(one) ?? one).id])) };
 }
 
 /** What differs in a pair; undefined: nothing, as far as that is known. */
@@ -102,8 +128,8 @@ export function differenceOf(
   return likeness === LIKENESS.payload && job.traits[likeness] ? "options" : undefined;
 }
 
-function fitOf(call: KnownJob, job: KnownJob): number {
-  return likenessOf(call, job) + (isInPlace(call, job) ? 0.5 : 0);
+function totalLikeness(pairs: ReadonlyMap<KnownJob, KnownJob>): number {
+  return pairs.entries().reduce((sum, [call, job]) => sum + likenessOf(call, job), 0);
 }
 
 function likenessOf(call: KnownJob, job: KnownJob): number {
