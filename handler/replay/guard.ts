@@ -224,7 +224,8 @@ export class ReplayGuard {
     const isAccepted = work.kind !== "end" &&
       this.#acceptance?.letsPass("name" in work ? work : undefined, entry);
     if (isAccepted) return undefined;
-    return this.#hasGotKey(entry) ? addedKey(entry) : unreached(entry);
+    if (this.#hasGotKey(entry)) return addedKey(entry);
+    return unreached(entry, "name" in work ? work : undefined);
   }
 
   /** Tells whether the handler uses this entry's name with a key, as no earlier attempt has. */

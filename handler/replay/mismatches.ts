@@ -43,13 +43,13 @@ export function otherTerms(wait: Use): ReplayMismatchError {
   );
 }
 
-export function unreached(stored: Use): ReplayMismatchError {
+export function unreached(stored: Use, next?: Pick<Use, "kind" | "name">): ReplayMismatchError {
+  const to = next === undefined ? "" : ` to ${titleOf(next)}`;
   return new ReplayMismatchError(
-    `${MISFIT} it would go on without having come to ${
-      titleOf(stored)
-    }. Restore the job's code and ` +
-      "put the change behind ctx.patched, or accept the change. If the code is the same, read the " +
-      `clock, random numbers and your database only in steps. ${IF_NOT_STRICT}`,
+    `${MISFIT} it would go on${to} without having come to ${titleOf(stored)}. ` +
+      "Restore the job's code and put the change behind ctx.patched, or accept the change. " +
+      "If the code is the same, read the clock, random numbers and your database only in steps. " +
+      IF_NOT_STRICT,
     changeOf(stored),
   );
 }

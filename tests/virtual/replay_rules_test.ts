@@ -43,7 +43,10 @@ Deno.test("on a busy worker, changed code is held after 30 s at first, and then 
   const later = await node.client.submit("main", null);
   await node.pass("1s");
   isChanged = true;
-  await assert.rejects(job.result(), /without having come to the step "fetch"/);
+  await assert.rejects(
+    job.result(),
+    /on to the step "new" without having come to the step "fetch"/,
+  );
   await later.ended();
   await later.retry();
   const seconds = async (one: typeof job) => {
