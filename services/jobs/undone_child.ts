@@ -7,8 +7,10 @@
  * retries it, and whatever else it needs has to be done before.
  * @module
  */
+import { deferredEndOf, isExhausted } from "../../actors/job/failure/hold.ts";
 import { fanOutOfItem, isChildId, isUndoId } from "../../actors/job/submitting/child_ids.ts";
 import { causesOf } from "../../actors/job/waits/failed_calls.ts";
+import { isUndoing } from "../../actors/job/waits/state.ts";
 import {
   firstUndoOf,
   hasUndoneChild,
@@ -37,13 +39,20 @@ export class Undoers {
   constructor(private readonly system: System, private readonly nowMs: number) {}
 
   /** From the top down. Rejects with `Fault`. */
-  async of({ id, job: { spec: { submittedBy }, createdAtMs } }: Subject): Promise<Undoer[]> {
+  async of(subject: Subject): Promise<Undoer[]> {
+    const undoers = await this.#above(subject);
+    const isHeld = isExhausted(subject.job) && deferredEndOf(subject.job) === undefined;
+    // Undos that have not begun wait for a held job (job.DE1).
+    return isHeld ? undoers.filter(({ job }) => !isUndoing(job) || job.waits!.undone) : undoers;
+  }
+
+  async #above({ id, job: { spec: { submittedBy }, createdAtMs } }: Subject): Promise<Undoer[]> {
     if (!isChildId(id) || isUndoId(id) || submittedBy === undefined) return [];
     const job = ownJob(await this.system.read(submittedBy), {});
     if (job === undefined) return [];
     const parent = { id: submittedBy, job };
     const hasEnded = job.state === "failed" || job.state === "cancelled";
-    const above = hasEnded ? await this.of(parent) : [];
+    const above = hasEnded ? await this.#above(parent) : [];
     if (!hasUndoneChild(job, id, createdAtMs)) return above;
     const kept = hasEnded && whyNoRetry(job.waits) !== null &&
       await this.#kept.getOrInsertComputed(parent.id, () => this.#keptByRerun(parent));

@@ -175,20 +175,52 @@ Deno.test("ancestors and a flow's compensation wait too", async () => {
   assert.deepEqual(state.done, ["charge", "void", "fallback", "compensate"]);
 });
 
-Deno.test("a person's cancellation and a deadline end a job that waits for a held one", async () => {
-  for (const sla of [undefined, { cancelAfter: "90m" }]) {
-    const { state, run, first, pass, held } = shop((ctx) => ctx.call("pay", null), { pay: charge });
-    const order = await run("order", sla && { sla });
-    assert.deepEqual(state.done, ["charge"]);
-    if (!sla) await order.cancel();
-    await pass();
-    const states = [(await order.get()).state, (await (await first("charge")).get()).state];
-    assert.deepEqual([states, state.done, await held()], [
-      ["cancelled", "cancelled"],
-      ["charge", "void"],
-      [],
-    ]);
-  }
+for (const way of ["complete", "retry", "cancel"] as const) {
+  Deno.test(`a cancellation and a deadline undo nothing before the ${way} of a held job`, async () => {
+    const deeper = (ctx: HandlerContext) => ctx.call("pay", null);
+    for (const [pay, hasStock] of [[charge, true], [deeper, true], [deeper, false]] as const) {
+      for (const sla of [undefined, { cancelAfter: "90m" }]) {
+        const { state, run, first, pass, held } = shop(pay, { pay: charge });
+        state.hasStock = hasStock;
+        const order = await run("order", sla && { sla });
+        if (!sla) await order.cancel();
+        await pass("30d");
+        assert.deepEqual([state.done, await held()], [["charge"], ["charge"]]);
+        for (const how of [{}, { fromStep: "book" }]) {
+          await assert.rejects(order.retry(how), /if one is held, first retry, complete or cancel/);
+        }
+
+        state.isDown = false;
+        const payment = await first("charge");
+        await (way === "complete" ? payment.complete("seen") : payment[way]());
+        await pass("1m");
+        assert.deepEqual([state.done, await held()], [SETTLED[way], []]);
+        assert.equal((await order.get()).state, "cancelled");
+      }
+    }
+  });
+}
+
+Deno.test("a held job stays when its parent is cancelled and deleted", async () => {
+  const { run, pass, held } = shop(() => {}, { pay: (ctx) => ctx.call("charge", null) });
+  await (await run("pay", { retention: { failed: "0s" } })).cancel();
+  await pass();
+  assert.deepEqual(await held(), ["charge"]);
+});
+
+Deno.test("a cancelled job without undos goes on with its held child after a retry", async () => {
+  const { state, run, first, pass } = shop(() => {}, {
+    top: (ctx) => ctx.call("pay", null),
+    pay: (ctx) => ctx.call("charge", null),
+  });
+  const top = await run("top");
+  await top.cancel();
+  await pass();
+  await top.retry();
+  await pass();
+  await (await first("charge")).complete(1);
+  await pass();
+  assert.deepEqual([(await top.get()).state, state.done], ["completed", ["charge"]]);
 });
 
 Deno.test("the rerun of a held job runs the failed child again that it keeps", async () => {

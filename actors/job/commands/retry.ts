@@ -13,7 +13,7 @@
  */
 import { isUnreleased } from "../blockers.ts";
 import { undismissed } from "../failure/dismiss.ts";
-import { isExhausted, isHeld, released } from "../failure/hold.ts";
+import { isExhausted, isHeld, released, whyUndosWait } from "../failure/hold.ts";
 import { withoutKeptPlace } from "../kept_place.ts";
 import type { RetryWish } from "../messages.ts";
 import { resetSetbacks } from "../setbacks.ts";
@@ -94,7 +94,10 @@ export function refusalOfRetry(job: JobState, { fromStart }: RetryWish): JobStep
   }
   if (isPassingOn(job)) return refused(job, PASSING_ON); // (waits.KS2)
   if (isUndoing(job)) {
-    return refused(job, "its steps are being undone: retry it when that has ended");
+    return refused(
+      job,
+      whyUndosWait(job) ?? "its steps are being undone: retry it when that has ended",
+    );
   }
   const why = fromStart ? null : whyNoRetry(job.waits);
   if (why === null) return undefined;

@@ -7,11 +7,11 @@
  * Intuition: its end would cancel the held job, and set off undos, ancestors and compensations, although nobody knows
  * that job's outcome. So it stops as a held job does, and gives its children up instead of cancelling them. A child that
  * is given up is cancelled only if nothing is in doubt in it or below it. Calls are marked when they lead to a job that
- * holds, so all other jobs end in one commit. A job that fails before such a mark arrives gives that call up too, and
- * its undos wait.
+ * holds, so all other jobs end in one commit. A job that is cancelled, or fails before such a mark arrives, ends at
+ * once, but gives such calls up too, and its undos wait.
  *
- * Invariants: job.DE1. A failure cancels no job that is held, or that holds and has an attempt in doubt. A user's
- * cancellation and a deadline still do. job.DE2. A deferred job starts neither an attempt nor a child, and for users'
+ * Invariants: job.DE1. No ancestor's failure or cancellation cancels a job that is held, or that holds and has an attempt
+ * in doubt. job.DE2. A deferred job starts neither an attempt nor a child, and for users'
  * commands it is like a held one. It is not in the inbox, because the job that it waits for is.
  * Not here: the way of the messages (../waits/outbox_driver.ts).
  * @module
@@ -48,7 +48,7 @@ export function markCall(job: JobState, child: ActorId): JobStep {
   return unchanged({ ...job, waits: { ...waits, open } });
 }
 
-/** `give-up`: its parent's end is deferred (job.DE1). An attempt under way is left to end, because that tells its outcome. */
+/** `give-up`: its parent has ended, or its end is deferred (job.DE1). An attempt under way is left to end, because that tells its outcome. */
 export function giveUp(job: JobState, context: ReducerContext, terms: HoldTerms): JobStep {
   if (job.finishedAtMs !== null || isExhausted(job) || job.waits?.givenUp) return unchanged(job);
   const { nowMs } = context;

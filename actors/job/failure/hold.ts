@@ -74,6 +74,13 @@ export function hasStopped(job: JobState): boolean {
 /** Why such a job refuses what would start or change a waiting one. */
 export const AWAITS_PERSON = "the job is held instead of failed: retry, complete or cancel it";
 
+/** For a job that is undoing; undefined: no held job can keep its undos from beginning. */
+export function whyUndosWait({ waits }: JobState): string | undefined {
+  return callsHoldingJob(waits) && waits!.undone === undefined
+    ? "its undos wait for its children: if one is held, first retry, complete or cancel that job"
+    : undefined;
+}
+
 /** Null: the job is not held. */
 export function heldSinceMs(job: JobState): number | null {
   return isHeld(job) ? job.waits!.heldSinceMs! : null;

@@ -161,17 +161,18 @@ export class ChildNewsDriver {
     }
   }
 
-  /** An ancestor may have failed before it heard of a job that holds, which must outlast that too (job.DE1). */
+  /** A job that holds outlasts an ancestor's failure or cancellation, also if that one has not heard of it (job.DE1). */
   async #endWithParent(id: ActorId): Promise<void> {
     const job = await this.#read(id);
-    const parent = job?.finishedAtMs === null ? await this.#parentOf(job) : undefined;
+    if (job?.finishedAtMs !== null) return void await this.#send(id, CANCEL);
+    const parent = await this.#parentOf(job);
     const own = fanOutOfItem(id) ?? id;
-    const leadsToHold = parent !== undefined && (
-      parent.state === "failed" && await this.#markCalls(id, job!) ||
-      callsHoldingJob(job!.waits) ||
-      parent.waits?.open.some(({ child, holds }) => holds && child === own)
-    );
-    await this.#send(id, leadsToHold && await this.#hasEndedByFailure(parent) ? GIVE_UP : CANCEL);
+    const mayBeUnaware = parent === undefined || parent.state === "failed" ||
+      parent.state === "cancelled" && parent.cancelledBy !== BY_PARENT;
+    const leadsToHold = mayBeUnaware && await this.#markCalls(id, job) ||
+      callsHoldingJob(job.waits) ||
+      parent?.waits?.open.some(({ child, holds }) => holds && child === own);
+    await this.#send(id, leadsToHold && await this.#hasBrokenOff(parent) ? GIVE_UP : CANCEL);
   }
 
   /** Does for all jobs below this one what their news would. Tells whether one of them holds. */
@@ -186,11 +187,12 @@ export class ChildNewsDriver {
     return holds;
   }
 
-  async #hasEndedByFailure(job: JobState | undefined): Promise<boolean> {
-    if (job === undefined) return false;
+  /** Tells whether the job, or the ancestor that it has ended with, has failed, or was cancelled or deleted. */
+  async #hasBrokenOff(job: JobState | undefined): Promise<boolean> {
+    if (job === undefined) return true;
     return job.state === "cancelled" && job.cancelledBy === BY_PARENT
-      ? await this.#hasEndedByFailure(await this.#parentOf(job))
-      : job.state === "failed" || deferredEndOf(job) !== undefined;
+      ? await this.#hasBrokenOff(await this.#parentOf(job))
+      : job.state === "failed" || job.state === "cancelled" || deferredEndOf(job) !== undefined;
   }
 
   async #parentOf({ spec: { submittedBy } }: JobState): Promise<JobState | undefined> {

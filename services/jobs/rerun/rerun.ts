@@ -9,7 +9,12 @@
 import { isMarker, waitId } from "../../../actors/job/attempt/waits.ts";
 import { decodeJob, JOB_KIND } from "../../../actors/job/codec.ts";
 import { earlyRerun, type EarlyRetryTerms } from "../../../actors/job/commands/early_retry.ts";
-import { callsHoldingJob, deferredEndOf, isExhausted } from "../../../actors/job/failure/hold.ts";
+import {
+  callsHoldingJob,
+  deferredEndOf,
+  isExhausted,
+  whyUndosWait,
+} from "../../../actors/job/failure/hold.ts";
 import type { AwaitedParents, FollowUp, JobMessage } from "../../../actors/job/messages.ts";
 import { isOwn, ownJob } from "../../../actors/job/ownership.ts";
 import type { JobState } from "../../../actors/job/state.ts";
@@ -271,7 +276,9 @@ function checkNotRunning(job: JobState): void {
 
 function checkUndos(job: JobState): void {
   if (isUndoing(job)) {
-    throw new TemporaryObstacle("its steps are being undone: repeat this when that has ended");
+    throw new TemporaryObstacle(
+      whyUndosWait(job) ?? "its steps are being undone: repeat this when that has ended",
+    );
   }
   const doubt = whyUndoInDoubt(job.waits?.undos ?? []);
   if (doubt !== null) throw new Obstacle("an undo has failed: first retry that undo's job", doubt);
