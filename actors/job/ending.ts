@@ -93,6 +93,7 @@ import {
   type RunningAttempt,
 } from "./state.ts";
 import { patchOfNews } from "./status.ts";
+import { withoutUsedResults } from "./waits/given_results.ts";
 
 /** The name of a time-out in the policy's lists, and for users. */
 const TIMEOUT_ERROR_NAME = "TimeoutError";
@@ -170,7 +171,8 @@ export function ended(
     : { ...past, ...patchOfNews(past, message.news) };
   const { id, chance } = context;
   const runMs = "runMs" in outcome ? outcome.runMs : undefined;
-  const recovered = afterRecovery(withoutReplacedCalls(judged, message), message.succeededSteps);
+  const moved = message.hasProgressed ? withoutUsedResults(judged, running.startedAtMs) : judged;
+  const recovered = afterRecovery(withoutReplacedCalls(moved, message), message.succeededSteps);
   const step = conclude({
     id,
     job: afterProgress({ id, job: recovered }, message, terms.lastPassed),

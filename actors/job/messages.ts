@@ -213,6 +213,13 @@ type JobOrder =
   | { readonly kind: "give-up" }
   /** Its children are over, for which its end was deferred at this time. */
   | { readonly kind: "end-deferred"; readonly sinceMs: number }
+  /** A user corrects the result (JSON text) of this child, unless the job's hold is another by now. */
+  | {
+    readonly kind: "correct-call";
+    readonly child: ActorId;
+    readonly result: string;
+    readonly heldSinceMs: number;
+  }
   /** The order of its fan-out, which has `maxFailures`. */
   | { readonly kind: "pace"; readonly pace: Pace }
   /** It is in a deadlock, and is to run without the place that it waits with (order/deadlock_driver.ts). */
@@ -314,6 +321,8 @@ type JobOrder =
   | Repairing & Pick<Completion, "receipt"> & {
     readonly kind: "complete";
     readonly result: string;
+    /** It was completed by hand, and its parent has taken this result instead. */
+    readonly corrects?: true;
     readonly ifRead: Pick<JobState, "finishedAtMs" | "startedAtMs" | "maxAttempts">;
   }
   /** A user cancels it, unless it has started. */

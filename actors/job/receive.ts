@@ -39,6 +39,7 @@ import { joinFlow, mustPark, parkInsteadOfStart, release } from "./upfront.ts";
 import { childrenEnded, fill } from "./waits/children.ts";
 import { storeCursor } from "./waits/cursors.ts";
 import { takeVerdict } from "./waits/handled.ts";
+import { correctCall } from "./waits/given_results.ts";
 import { holdChildren } from "./waits/held_parent.ts";
 import { passedOn, receiveKeySignals } from "./waits/key_signals.ts";
 import { putOffAgain, takePace } from "./waits/pace.ts";
@@ -118,6 +119,8 @@ export function receive(
       return giveUp(job, context, terms);
     case "end-deferred":
       return endDeferred(job, message.sinceMs, context);
+    case "correct-call":
+      return correctCall(job, message, context);
     case "pace":
       return takePace(job, message.pace, { nowMs: context.nowMs, terms });
     case "fill":

@@ -30,7 +30,8 @@ export function completeRoute(clock: Pick<Clock, "wallMs">, valueBytesMax: numbe
     summary: "Complete a waiting, held or failed job by hand",
     description:
       "The job ends as if its handler had returned the result, so its parent, flow and key go on. " +
-      "The rest of its handler never runs, and its attached children are cancelled.",
+      "The rest of its handler never runs, and its attached children are cancelled. While its " +
+      "parent is held at a result that was given by hand, this replaces that result.",
     params: jobParams,
     headers: {
       "Idempotency-Key": {

@@ -1,22 +1,32 @@
 /**
- * Completion: prepares the message that completes a job by hand, unless its result couldn't have its usual effects.
+ * Completion: prepares the messages that complete a job by hand or correct that, unless its result couldn't have its usual effects.
  *
  * Not here: what the job itself allows and does (actors/job/commands/complete.ts).
  * @module
  */
 import { fingerprint } from "../../actors/alert/ids.ts";
 import { COMPENSATED } from "../../actors/flow/resume.ts";
+import { hasResult } from "../../actors/job/attempt/attempt.ts";
 import { readJournal } from "../../actors/job/attempt/journal_driver.ts";
 import { decodeLine, stepStream } from "../../actors/job/attempt/step_journal.ts";
-import { isRepetition, whyNoCompletion } from "../../actors/job/commands/complete.ts";
+import { isMarker } from "../../actors/job/attempt/waits.ts";
+import {
+  completedByOf,
+  isRepetition,
+  whyNoCompletion,
+} from "../../actors/job/commands/complete.ts";
+import { isExhausted } from "../../actors/job/failure/hold.ts";
 import type { FollowUp, JobMessage } from "../../actors/job/messages.ts";
 import { ownJob } from "../../actors/job/ownership.ts";
 import type { JobState } from "../../actors/job/state.ts";
+import { linesOf } from "../../actors/job/waits/kept_keys_driver.ts";
+import { givenCallsOf } from "../../actors/job/waits/state.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import type { ActorId } from "../../runtime/ids.ts";
 import type { ActorSystem } from "../../runtime/system/actor_system.ts";
 import { ifReadable } from "../../runtime/unreadable.ts";
 import { NEEDS_UPGRADE, type VersionGate } from "../versions/version_gate.ts";
+import type { Subject } from "./going_on/fan_out.ts";
 import { followUpOfPlan } from "./going_on/going_on.ts";
 import { Planner } from "./going_on/planner.ts";
 import { Outlooks } from "./in_flow/outlook.ts";
@@ -33,6 +43,8 @@ interface CompletionDeps {
 
 interface PreparedCompletion {
   readonly message: JobMessage;
+  /** What its parent must take first. */
+  readonly correction?: { readonly parent: ActorId; readonly message: JobMessage };
   readonly followUp?: FollowUp | undefined;
   readonly warnings: readonly string[];
 }
@@ -56,6 +68,8 @@ export async function prepareCompletion(
   const ifRead = { finishedAtMs, startedAtMs, maxAttempts };
   const message = { kind: "complete", result, receipt, ifRead, ...asked } as const;
   if (isRepetition(job, receipt)) return { message, warnings: [] };
+  const correction = await correctionOf(system, { id, job }, result);
+  if (correction) return { message: { ...message, corrects: true }, correction, warnings: [] };
   const why = whyNoCompletion(job);
   if (why !== null) return refusal(why);
   const submitting = dropsSubmissions ? undefined : await firstSubmittingStep(system, id, job);
@@ -98,6 +112,27 @@ export async function prepareCompletion(
     warnings.push(...failureJobWarnings(stored.id, ownJob(stored, {})));
   }
   return { message: { ...message, followUp }, followUp, warnings };
+}
+
+/** Undefined: its parent is not held at a result that it was given by hand (waits.GR1). */
+async function correctionOf(
+  system: CompletionDeps["system"],
+  { id, job }: Subject,
+  result: string,
+): Promise<PreparedCompletion["correction"]> {
+  const parent = job.spec.submittedBy;
+  if (parent === undefined || completedByOf(job) === undefined) return undefined;
+  const caller = ownJob(await system.read(parent), {});
+  const call = caller && givenCallsOf(caller).find(({ wait }) => wait.child === id);
+  const heldSinceMs = call && isExhausted(caller) ? caller.waits!.heldSinceMs : undefined;
+  if (heldSinceMs === undefined) return undefined;
+  // An attempt that was lost has not reported its steps to the job.
+  let isAfter = false;
+  for await (const line of linesOf(system, { id: parent, run: caller!.run, after: 0 })) {
+    if ("wait" in line) isAfter ||= line.wait.number === call!.outcome;
+    else if (isAfter && hasResult(line.step[3]) && !isMarker(line.step[0])) return undefined;
+  }
+  return { parent, message: { kind: "correct-call", child: id, result, heldSinceMs } };
 }
 
 /** Such a job may only notify, so it is no reason to refuse, as an undo is. */

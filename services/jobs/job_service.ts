@@ -400,6 +400,9 @@ class Jobs implements JobService {
     if (!isJobId(id)) return { kind: "missing" };
     const prepared = await prepareCompletion(this.#deps, id, request);
     if ("kind" in prepared) return prepared;
+    const { correction } = prepared;
+    const taken = correction && await this.#ask(correction.parent, correction.message);
+    if (taken && taken.kind !== "done") return taken;
     const outcome = await this.#followed(prepared.followUp, () => this.#ask(id, prepared.message));
     if (outcome.kind !== "done") return outcome;
     return { ...outcome, warnings: [...prepared.warnings, ...outcome.warnings ?? []] };

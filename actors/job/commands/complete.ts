@@ -4,6 +4,7 @@
  *     state                                complete
  *     scheduled, pending, retrying, held   completed: its attached children are cancelled, and nothing is undone
  *     failed                               completed, unless undos have run
+ *     completed by hand                    gets the result that its held parent has taken (../waits/given_results.ts)
  *     running, cancelled, completed        refused
  *
  * Invariants: job.CH1. It changes the job in one commit, so of a completion and a start, a cancellation or another
@@ -39,6 +40,7 @@ const ANONYMOUS = "(anonymous)";
 export function complete(job: JobState, message: Message, { nowMs }: CommandContext): JobStep {
   const { result, receipt, by, ifRead } = message;
   if (isRepetition(job, receipt)) return unchanged(job); // (job.CH2)
+  if (message.corrects) return corrected(job, message, nowMs);
   const why = whyNoCompletion(job) ?? (isAsRead(job, ifRead) ? null : CHANGED); // (job.CH1)
   if (why !== null) return refused(job, why);
   // Others tell a job's ends apart by their times.
@@ -58,6 +60,19 @@ export function complete(job: JobState, message: Message, { nowMs }: CommandCont
     (by === undefined ? "" : `, by ${by}`) +
     (error === null ? "" : `. Its last error was ${error.name}: ${error.message}`);
   return withLogLine(step, line);
+}
+
+function corrected(
+  job: JobState,
+  { result, receipt, by, ifRead }: Message,
+  nowMs: number,
+): JobStep {
+  if (completedByOf(job) === undefined || !isAsRead(job, ifRead)) return refused(job, CHANGED);
+  const { atMs } = job.completion!;
+  const completion = { atMs, ...(by !== undefined && { by }), ...(receipt && { receipt }) };
+  const line = `${new Date(nowMs).toISOString()} the result was corrected by hand` +
+    (by === undefined ? "" : `, by ${by}`);
+  return withLogLine(unchanged({ ...job, result, completion }), line);
 }
 
 /** Tells whether the job has taken the request with this receipt. */

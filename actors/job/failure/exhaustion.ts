@@ -6,6 +6,7 @@
  * that `notOn` lists still fails it, because there the program says that it knows the outcome.
  *
  * Invariant: job.EX1. Such a job starts only after a retry or a rerun, and its retry does what that of the failed job would.
+ * A job is also held if it would fail at a result that was given by hand (../waits/given_results.ts).
  * Not here: how held jobs are stored and shown (hold.ts), and the jobs above them (deferred_end.ts).
  * @module
  */
@@ -13,7 +14,14 @@ import type { HandlerRetry } from "../../../handler/define.ts";
 import type { JobSpec } from "../spec.ts";
 import type { JobState } from "../state.ts";
 import { type JobPatch, type JobStep, transitionTo, withLogLine } from "../step.ts";
-import { type DeferredEnd, type JobWaits, NEVER_MS, NO_WAITS } from "../waits/state.ts";
+import { childIdIn } from "../waits/failed_calls.ts";
+import {
+  type DeferredEnd,
+  givenCallsOf,
+  type JobWaits,
+  NEVER_MS,
+  NO_WAITS,
+} from "../waits/state.ts";
 import { callsHoldingJob } from "./hold.ts";
 
 /** Tells whether the job's handler declares `exhausted: "hold"`. */
@@ -35,7 +43,16 @@ type Moment = Pick<LastEnd, "nowMs">;
 
 /** The step to `patch` for a job that gets no further attempt: it is held, or fails, now or after its held children. */
 export function failOrHold(job: JobState, patch: JobPatch, end: LastEnd): JobStep {
-  if (holds(job.spec, end)) return hold(job, patch, end);
+  if (!isKnownOutcome(job.spec, end)) {
+    if (wantsHold(job.spec, end.terms, end.thrown?.rules)) return hold(job, patch, end);
+    const child = givenCallsOf(job).at(-1)?.wait.child;
+    if (child && end.thrown && childIdIn(patch.error) === undefined) {
+      const line =
+        `the job is held instead of failed, because the result that ${child} was given ` +
+        "by hand may be wrong: complete that job again with the right one, or retry or cancel this job";
+      return stop(job, patch, { nowMs: end.nowMs, marks: { heldSinceMs: end.nowMs }, line });
+    }
+  }
   return callsHoldingJob(job.waits)
     ? deferEnd(job, patch, { ...end, as: "failed" })
     : transitionTo(job, { ...patch, state: "failed", finishedAtMs: end.nowMs }, end);
@@ -76,9 +93,9 @@ export function wantsHold(spec: JobSpec, terms: HoldTerms, rules?: HandlerRetry)
     : spec.exhausted === "hold";
 }
 
-function holds(spec: JobSpec, { terms, thrown }: LastEnd): boolean {
+function isKnownOutcome(spec: JobSpec, { thrown }: LastEnd): boolean {
   const { names = [], rules } = thrown ?? {};
   // A job with one attempt inherits no rules, but its handler's list still tells which outcomes are known.
   const known = spec.retry.notOn.length > 0 ? spec.retry.notOn : rules?.notOn ?? [];
-  return wantsHold(spec, terms, rules) && !names.some((name) => known.includes(name));
+  return names.some((name) => known.includes(name));
 }

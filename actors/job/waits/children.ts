@@ -50,6 +50,7 @@ import {
   type ChildEnd,
   childlessItemsOf,
   type FanOut,
+  givenCallsOf,
   hasOldOutcome,
   isHeldBack,
   isStopped,
@@ -281,6 +282,11 @@ function takeCall(change: WaitsChange, wait: OpenWait, end: ChildEnd): "taken" |
   else {
     change.end(wait, { error: { ...error, details: { ...error.details, childId } } });
     change.set({ failedCalls: [...change.waits.failedCalls ?? [], wait] });
+  }
+  if (end.byHand) {
+    const { job: { run = 1 }, waits, nowMs: atMs } = change;
+    const call = { wait, outcome: waits.ended, atMs, run };
+    change.set({ givenCalls: [...givenCallsOf({ waits, run }), call] });
   }
   return "taken";
 }

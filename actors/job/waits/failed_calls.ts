@@ -17,6 +17,7 @@ export function afterNewWaits(waits: JobWaits, added: readonly OpenWait[]): Part
   const earlierFailedCalls = added.some(({ child }) => child) ? undefined : earlier;
   const sleeps = added.filter(({ kind, name }) => kind === "sleep" && name === "sleep").map(waitId);
   return {
+    ...(waits.givenCalls && added.some(({ failure }) => !failure) && { givenCalls: undefined }),
     failedCalls: undefined,
     earlierFailedCalls,
     laterSleeps: earlierFailedCalls &&

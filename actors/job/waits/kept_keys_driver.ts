@@ -119,7 +119,7 @@ export async function readLines(
 
 /** Passes over lines that can't be read. */
 export async function* linesOf(
-  system: Histories,
+  system: Pick<Histories, "journal">,
   { id, run, after }: { id: ActorId; run: number | undefined; after: number },
 ): AsyncGenerator<HistoryLine> {
   for await (const { text } of readJournal(system, { id, stream: stepStream(run), after })) {

@@ -16,12 +16,13 @@ import type { Draft } from "../../../runtime/snapshot.ts";
 import type { ErrorReport } from "../attempt/error.ts";
 import { SKIPPED_ERROR_NAME } from "../attempt/waits.ts";
 import { isBlockedBy } from "../blockers.ts";
+import { completedByOf } from "../commands/complete.ts";
 import { isCancelledByDeadline } from "../deadlines/cancel_time.ts";
 import { isExhausted } from "../failure/hold.ts";
 import { childIdIn, withFailedCalls } from "./failed_calls.ts";
 import { owesSignals } from "./key_signal_state.ts";
 import { uniqueKeyOf } from "../submitting/callers_turns.ts";
-import { isChildId, itemId } from "../submitting/child_ids.ts";
+import { fanOutOfItem, isChildId, itemId } from "../submitting/child_ids.ts";
 import { draftOfEntry, type Outbox } from "../../outbox/outbox.ts";
 import { AT_ONCE } from "../../outbox/timing.ts";
 import type { FollowUp, JobMessage } from "../messages.ts";
@@ -293,7 +294,10 @@ export function skippedEndOf(jobId: ActorId, job: JobState): ChildEnd {
 /** What its parent is told of a finished child. */
 export function endOf(jobId: ActorId, job: JobState): ChildEnd {
   const { state, result, error, cancelledBy } = job;
-  if (state === "completed") return { jobId, state, result };
+  if (state === "completed") {
+    const byHand = completedByOf(job) !== undefined && fanOutOfItem(jobId) === undefined;
+    return { jobId, state, result, ...(byHand && { byHand }) };
+  }
   const keys = keysAfterDeletionOf(job);
   if (state === "failed") return { jobId, state, error: error ?? cancelledError(jobId), ...keys };
   const expiry = expiryOf(job);

@@ -340,6 +340,15 @@ export interface DeferredEnd {
   readonly sinceMs: number;
 }
 
+/** A call whose child was completed by hand (given_results.ts). */
+export interface GivenCall {
+  readonly wait: OpenWait;
+  /** The number of its outcome, and when and in which run that was stored. */
+  readonly outcome: number;
+  readonly atMs: number;
+  readonly run: number;
+}
+
 export interface JobWaits {
   readonly open: readonly OpenWait[];
   /** How many waits have begun, and how many outcomes are stored. */
@@ -417,6 +426,8 @@ export interface JobWaits {
   readonly endedSignals?: readonly string[] | undefined;
   /** For each signal with an idempotency key: a hash of the key, a colon, and a hash of the request. */
   readonly keys: readonly string[];
+  /** Those since which it has begun no wait, and stored no step's result. */
+  readonly givenCalls?: readonly GivenCall[] | undefined;
   /** The calls whose children have failed or were cancelled since a wait last began. */
   readonly failedCalls?: readonly OpenWait[] | undefined;
   /** The ones before these, if the job has called no child since. */
@@ -525,6 +536,13 @@ export function isUndoing(
     waits.open.some(({ undo, cancelled }) => undo !== undefined && !cancelled);
 }
 
+/** Those of the job's present run. */
+export function givenCallsOf(
+  { waits, run = 1 }: { readonly waits?: JobWaits | undefined; readonly run?: number | undefined },
+): GivenCall[] {
+  return waits?.givenCalls?.filter((call) => call.run === run) ?? [];
+}
+
 /** The journals that the job's fan-outs may have. */
 export function fanOutJournalsOf(
   { itemPages = {} }: Pick<JobWaits, "itemPages">,
@@ -570,4 +588,6 @@ export interface Vacancy extends Pick<FanOut, "created" | "page" | "pageStart" |
 export interface ChildEnd extends Omit<ItemOutcome, "index"> {
   /** It was cancelled because its parent had ended. */
   readonly byParent?: true;
+  /** A person has given a call's child this result. */
+  readonly byHand?: true;
 }

@@ -278,6 +278,7 @@ export function afterUndo(job: JobState, nowMs: number): JobPatch {
       keptCalls: undone?.calls ?? waits.keptCalls,
       undos: undefined,
       undone: undefined,
+      givenCalls: undefined,
       failedCalls: undefined,
       earlierFailedCalls: undefined,
       keyedFailedCalls: undefined,
