@@ -20,6 +20,7 @@ import {
 import type { AttemptOrder, KeptStep } from "../actors/job/attempt/attempt.ts";
 import { type EndedWait, refOf } from "../actors/job/waits/state.ts";
 import { decodeLine, type HistoryLine } from "../actors/job/attempt/step_journal.ts";
+import { checkedRerun } from "./old_rerun.ts";
 
 export interface History extends Pick<AttemptOrder, "restoresStatus"> {
   readonly steps: readonly KeptStep[];
@@ -102,9 +103,8 @@ export function readHistory(
   summary: WaitSummary | undefined,
 ): History {
   const ordered = inOrder(lines.map(({ line }) => line));
-  const steps = ordered.filter((line) => "step" in line).map((line) =>
-    withRerun(line, summary?.rerun)
-  );
+  const rerun = summary && checkedRerun(ordered, summary);
+  const steps = ordered.filter((line) => "step" in line).map((line) => withRerun(line, rerun));
   if (summary === undefined) return { steps };
   if ((lines[0]?.n ?? 1) > 1) {
     const message =

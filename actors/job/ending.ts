@@ -29,7 +29,7 @@ import { invariant, unreachable } from "../../runtime/fault.ts";
 import type { ActorId } from "../../runtime/ids.ts";
 import { pushed } from "../../runtime/memory/short_lists.ts";
 import type { Mutable } from "../../runtime/mutable.ts";
-import type { AttemptKey, AttemptOutcome, Rerun, TakenSignal } from "./attempt/attempt.ts";
+import type { AttemptKey, AttemptOutcome, TakenSignal } from "./attempt/attempt.ts";
 import { briefError, type ErrorReport } from "./attempt/error.ts";
 import { firstStartOf } from "./first_start.ts";
 import { refusedWaits, WAITING } from "./attempt/suspension.ts";
@@ -455,10 +455,10 @@ function timedOut(ending: Ending, outcome: End<"timeout">): JobStep {
 function attemptFailed(
   ending: Ending,
   how: "error" | "timeout",
-  { error: { bases, ...error }, retry, rerun, ...judged }: Omit<End<"error">, "kind">,
+  { error: { bases, ...error }, retry, ...judged }: Omit<End<"error">, "kind">,
 ): JobStep {
   const { nowMs } = ending;
-  const past = { ...counted(ending, how, error), ...withRerun(ending, rerun) };
+  const past = { ...counted(ending, how, error), ...withRerun(ending, judged) };
   const job = withHandlerRules(ending.job, retry);
   const spentBefore = job.maxAttempts - job.spec.retry.attempts;
   const failures = job.counted + 1 - spentBefore;
@@ -569,14 +569,13 @@ function postponed(
   outcome: End<"interrupted">,
 ): JobStep {
   const { job, nowMs } = ending;
-  const { rerun } = outcome;
   const limit = job.spec.maxPostponements ?? ending.terms.maxPostponementsOf(job.spec);
   const counts = raisedCounts(job, outcome, { limit, steps: ending.steps });
   if (limit !== undefined && (counts.postponements ?? 0) > limit) {
     const error = tooManyPostponements(limit, ending.steps !== undefined);
     return failed(
       ending,
-      { ...counted(ending, "error", error), ...withRerun(ending, rerun) },
+      { ...counted(ending, "error", error), ...withRerun(ending, outcome) },
       error,
     );
   }
@@ -590,7 +589,7 @@ function postponed(
     ...past,
     ...counts,
     ...laneAfter(ending),
-    ...withRerun(ending, rerun),
+    ...withRerun(ending, outcome),
     ...(isGoingBack && { checkpointNote: undefined }),
     state: "scheduled",
     runAtMs,
@@ -648,8 +647,11 @@ function laneAfter({ running }: Ending): JobPatch {
   return running.worker === undefined ? {} : { waiting: "handler" };
 }
 
-function withRerun({ job }: Ending, rerun: Rerun | undefined): JobPatch {
-  return rerun === undefined ? {} : { waits: toRerun(job.waits ?? NO_WAITS, rerun) };
+function withRerun(
+  { job }: Ending,
+  { rerun, hasOldLibrary }: Pick<End<"error">, "rerun" | "hasOldLibrary">,
+): JobPatch {
+  return rerun === undefined ? {} : { waits: toRerun(job.waits ?? NO_WAITS, rerun, hasOldLibrary) };
 }
 
 /** Reverts the start: neither counted nor recorded. */

@@ -64,6 +64,8 @@ export interface StartMessage {
   readonly executor?: ExecutorPlace;
   /** The remote worker that gets the attempt. */
   readonly worker?: AssignedWorker;
+  /** That worker has a library of 0.10.0. */
+  readonly hasOldLibrary?: true;
   /** Present if that worker is on probation (worker.PB1). */
   readonly refusedRetries?: RefusedRetries;
 }

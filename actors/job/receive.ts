@@ -227,7 +227,7 @@ export function isSupervisor({ running }: JobState, message: JobMessage): boolea
 
 function startOrResume(
   job: JobState,
-  { lane, executor, worker, refusedRetries }: StartMessage,
+  { lane, executor, worker, hasOldLibrary, refusedRetries }: StartMessage,
   context: ReducerContext,
   terms: JobTerms,
 ): JobStep {
@@ -245,7 +245,8 @@ function startOrResume(
   const keyless = failKeylessList(job, context.nowMs, terms);
   if (keyless !== undefined) return keyless;
   if (isRefusedRetry(job, refusedRetries)) return refused(job, "its worker is on probation");
-  const slot = { lane, executor, worker, beginByMs: beginDeadlineOf(job, startsAtMs) };
+  const beginByMs = beginDeadlineOf(job, startsAtMs);
+  const slot = { lane, executor, worker, hasOldLibrary, beginByMs };
   return withDeclaredDelivery(
     job,
     terms.runsAtMostOnce,

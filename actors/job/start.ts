@@ -76,6 +76,8 @@ interface Slot {
   readonly lane?: string | undefined;
   /** The remote worker that gets the attempt; then the node needs no handler. */
   readonly worker?: AssignedWorker | undefined;
+  /** As in `StartMessage`. */
+  readonly hasOldLibrary?: true | undefined;
   /** As in {@link AttemptOrder}. */
   readonly beginByMs?: number | undefined;
 }
@@ -117,7 +119,7 @@ export function start(
     startedAtMs: Math.max(context.nowMs, job.runAtMs),
     cancelling: false,
   };
-  const started = withHistoryId(job, running.token);
+  const started = withHistoryId(slot.hasOldLibrary ? job : takenOver(job), running.token);
   const run: Mutable<RunEffect> = {
     kind: "run",
     boot: executor.boot,
@@ -138,6 +140,13 @@ export function start(
     { state: "running", running, startedAtMs: running.startedAtMs, waiting: null, progress },
     { nowMs: context.nowMs, effects: [run] },
   );
+}
+
+/** The job as today's library takes it over, perhaps from one of 0.10.0. */
+export function takenOver(job: JobState): JobState {
+  const { waits, attempts } = job;
+  if (!waits?.rerun?.length || waits.oldRerunUntilMs !== undefined) return job;
+  return { ...job, waits: { ...waits, oldRerunUntilMs: attempts.at(-1)?.finishedAtMs } };
 }
 
 function withHistoryId(job: JobState, id: string): JobState {
@@ -202,7 +211,7 @@ export function orderOf(
     order.idempotencyKey = jobKeyOf(id, job);
   }
   if (waits === undefined) return order;
-  order.waitSummary = summaryOf(waits);
+  order.waitSummary = summaryOf(waits, job.begun);
   if (waits.checkpointFinal) order.checkpointFinal = true;
   if (waits.stepKeys) order.stepKeys = stepKeysOf(keyPrefix, waits.stepKeys);
   if (waits.otherStepsKey) order.otherStepsKey = textOf(keyPrefix, waits.otherStepsKey);

@@ -46,6 +46,7 @@ import {
   type HandedAttempt,
   handedAttemptOf,
   handlerOf,
+  hasOldLibrary,
   type Report,
   type Verdict,
   workerToken,
@@ -405,7 +406,9 @@ export class Lease implements Execution {
     const hasFailed = outcome.kind === "error" || outcome.kind === "timeout";
     const handler = hasFailed ? this.#handler : undefined;
     const retry = handler && rulesInForce(this.order, handler.retry);
-    this.#host.reports.ended(this.order.key, hasFailed && retry ? { ...outcome, retry } : outcome);
+    const worker = "rerun" in outcome && this.#host.registry.get(this.terms.worker.id)?.worker;
+    const library = worker && hasOldLibrary(worker) && { hasOldLibrary: true } as const;
+    this.#host.reports.ended(this.order.key, { ...outcome, ...(retry && { retry }), ...library });
   }
 
   /**

@@ -291,8 +291,8 @@ export function isAtMostOnce({ needsNewPoll, level }: DueJobs): boolean {
   return needsNewPoll === true && !level;
 }
 
-/** Tells whether the worker has a library of 0.10.0, which would give the steps of a job with `otherStepsKey` other keys. */
-export function ignoresKeptKeys({ sdk }: WorkerInfo): boolean {
+/** Tells whether the worker has a library of 0.10.0, which ignores `otherStepsKey`, and takes back the error before a failed fallback. */
+export function hasOldLibrary({ sdk }: WorkerInfo): boolean {
   return /^orrery-(?:js|python|go)\/0\.10\./.test(sdk ?? "");
 }
 
@@ -301,7 +301,7 @@ export function takes(
   worker: WorkerInfo,
   { queue, name, needsCollect, keepsKeys }: JobKind,
 ): boolean {
-  if (keepsKeys && ignoresKeptKeys(worker)) return false;
+  if (keepsKeys && hasOldLibrary(worker)) return false;
   if (needsCollect && handlerOf(worker, name)?.options?.collect === undefined) return false;
   const { fallback, queues, key } = worker;
   const isCommand = isCommandName(name) && (fallback || isControlHandler({ name, queue }));

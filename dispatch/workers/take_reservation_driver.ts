@@ -14,7 +14,7 @@ import type { Reservation } from "../runner.ts";
 import type { Slots } from "../slots.ts";
 import type { LeaseTerms } from "./lease_driver.ts";
 import type { Leases } from "./leases_driver.ts";
-import type { DueJobs, HandedAttempt } from "./protocol.ts";
+import { type DueJobs, type HandedAttempt, hasOldLibrary } from "./protocol.ts";
 import type { Take } from "./take_driver.ts";
 import type { Trial, Trials } from "./trials_driver.ts";
 
@@ -56,7 +56,8 @@ export class TakeReservation implements Reservation, LeaseTerms {
     this.lane = baseLane(dueIn);
     this.queue = queueOfLane(this.lane) ?? "";
     this.worker = { id, leaseMs, poll, isLimited: host.slots.countsAttempts(this.lane) };
-    this.start = { kind: "start", lane: dueIn, worker: this.worker };
+    const library = hasOldLibrary(take.worker) && { hasOldLibrary: true } as const;
+    this.start = { kind: "start", lane: dueIn, worker: this.worker, ...library };
     this.trial = host.trials.admit(take, jobs);
     this.count = this.left = hold.count;
     this.#dueIn = dueIn;

@@ -21,7 +21,7 @@ import { baseLane, isLargeLane, laneWithoutKey } from "../../runtime/snapshot.ts
 import type { TakersOf } from "./failure_streaks.ts";
 import { POLL_ATTEMPTS_MAX } from "./limits.ts";
 import type { Probation } from "./probation.ts";
-import { type DueJobs, ignoresKeptKeys, type JobKind, takes, type WorkerInfo } from "./protocol.ts";
+import { type DueJobs, hasOldLibrary, type JobKind, takes, type WorkerInfo } from "./protocol.ts";
 
 /** Pairs of queue and handler whose pools are remembered; beyond it they are found anew. */
 const KINDS_KEPT_MAX = 32_768;
@@ -139,7 +139,7 @@ export class WorkerPools {
   awaitsUpgrade(lane: string, name: string): boolean {
     if (!isKeptKeysLane(lane)) return false;
     const fleets = this.#fleetsFor({ queue: queueOfLane(lane) ?? "", name });
-    return fleets.length > 0 && fleets.every(({ worker }) => ignoresKeptKeys(worker));
+    return fleets.length > 0 && fleets.every(({ worker }) => hasOldLibrary(worker));
   }
 
   /** Undefined: the worker takes no jobs now. */
@@ -207,7 +207,7 @@ export class WorkerPools {
     const taken = worker.fallback ? { fallback: worker.key.handlers } : names;
     const signature = JSON.stringify(
       [taken, worker.queues?.toSorted(), worker.key.namespaces, ...collectingIn(worker)],
-    ) + (ignoresKeptKeys(worker) ? " old" : "");
+    ) + (hasOldLibrary(worker) ? " old" : "");
     const known = this.#fleets.get(signature);
     const fleet = known ??
       { id: `f${fnv1a(signature)}`, number: ++this.#made, signature, worker, slots: 0 };

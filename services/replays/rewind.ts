@@ -14,7 +14,7 @@ import { type History, type NumberedLine, readHistory } from "../../dispatch/his
 /** Undefined: the job was never suspended, or may have gone on since. Throws a `corrupt` fault. */
 export function rewind(job: JobState, lines: readonly NumberedLine[]): History | undefined {
   if (job.waits?.seen === undefined) return undefined;
-  const { steps, waits } = readHistory(lines, summaryOf(job.waits));
+  const { steps, waits } = readHistory(lines, summaryOf(job.waits, job.begun));
   const { ended, open, resumeAt } = waits!;
   const { seen } = job.waits;
   const unseen = ended.slice(seen).map(({ id, check }) => ({ id, check }));

@@ -153,3 +153,19 @@ Deno.test("a dry run names the earlier failed steps that a rerun runs again", as
   assert.deepEqual(await runsAgain(), ["mail"]);
   assert.deepEqual(previewed, ["invoice", "mail"]);
 });
+
+Deno.test("a rerun from a fallback with another key keeps an error that 0.10.0 took back", async () => {
+  const { workerOf, submit, ask } = await protocolNode();
+  const worker = workerOf("one", { leaseMs: 60_000, sdk: "orrery-js/0.10.0" });
+  const { id } = await submit();
+  const attempt = only(await worker.poll());
+  const [first, second] = ["pay [key 1]", "pay [key 2]"];
+  const error = { result: "null", error: DOWN, retryable: true };
+  await worker.report(attempt, step(first, { after: "", ...error }));
+  const steps = [{ name: second, turn: 1, runMs: 5, error: DOWN, after: `step:1:${first}` }];
+  const failed = { kind: "failed", error: DOWN, retryable: false, rerun: [[first, 1, 1]] };
+  await worker.report(attempt, { kind: "begun", steps }, failed);
+  await ask(`POST /job/${id}/retry`, { fromStep: second });
+  const next = only(await workerOf("two").poll());
+  assert.deepEqual(next.steps?.map((one) => [one.name, "again" in one]), [[first, false]]);
+});

@@ -253,6 +253,8 @@ export type AttemptOutcome =
     readonly retryAfterMs?: number;
     readonly retryNoSooner?: true;
     readonly rerun?: Rerun;
+    /** With `rerun`: a library of 0.10.0 asks for that. */
+    readonly hasOldLibrary?: true;
     readonly retry?: HandlerRetry;
   }
   /** It exceeded its time-out; `retry` as above. */
@@ -288,6 +290,8 @@ export type AttemptOutcome =
     readonly pause?: "queue" | "key";
     /** With `postponedToMs`: as for an error. */
     readonly rerun?: Rerun;
+    /** With `rerun`: a library of 0.10.0 asks for that. */
+    readonly hasOldLibrary?: true;
     readonly waits?: WaitReport;
     /** With `waits`, from the dispatcher: how many steps the job has stored. */
     readonly storedSteps?: number;

@@ -10,6 +10,7 @@ import { fnv1a } from "../../../runtime/ids.ts";
 import type { Submission } from "../submitting/submission.ts";
 import type { EmitReport } from "./chunks.ts";
 import type { ErrorReport } from "./error.ts";
+import type { CallOrder, StepUse } from "./step_starts.ts";
 
 /** The revision of the worker protocol. Attempts name it, and a worker refuses a lower one. */
 export const REVISION = 7;
@@ -260,6 +261,10 @@ export interface WaitSummary
   readonly seenWithoutEmpty?: number | undefined;
   readonly signals: number;
   readonly rerun?: readonly RerunTry[] | undefined;
+  /** Present: a library of 0.10.0 has asked for those, by `untilMs`. `begun`: the steps that are not stored. */
+  readonly oldRerun?:
+    | { readonly untilMs: number; readonly begun: readonly (StepUse & CallOrder)[] }
+    | undefined;
   /** The ids of waits that have to begin again. */
   readonly dropped?: readonly string[] | undefined;
 }

@@ -9,7 +9,7 @@ import type { ActorId } from "../../../runtime/ids.ts";
 import { INSTANT_MS_END } from "../../../runtime/instant.ts";
 import { withFields } from "../../../runtime/unreadable.ts";
 import type { ErrorReport } from "../attempt/error.ts";
-import type { StepUse } from "../attempt/step_starts.ts";
+import type { BegunStep, StepUse } from "../attempt/step_starts.ts";
 import type { JobSpec } from "../spec.ts";
 import { itemsStream, outcomesStream } from "../submitting/child_ids.ts";
 import type { EarlierJobs, Submission } from "../submitting/submission.ts";
@@ -370,6 +370,8 @@ export interface JobWaits {
   readonly isStrict?: true | undefined;
   /** The stored steps that its next attempt runs again. */
   readonly rerun?: readonly RerunTry[] | undefined;
+  /** 0: today's library has asked for those. Otherwise one of 0.10.0 may have; set when today's takes over (old_rerun.ts). */
+  readonly oldRerunUntilMs?: number | undefined;
   /** In the order of their steps; absent: none. */
   readonly undos?: readonly StepUndo[] | undefined;
   /** The lines in its journal of undos, which has those before a retry too. */
@@ -483,7 +485,7 @@ export function isLost({ dormant, renewal }: OpenWait): boolean {
   return dormant === true && !renewal?.isPending;
 }
 
-export function summaryOf(waits: JobWaits): WaitSummary {
+export function summaryOf(waits: JobWaits, steps?: readonly BegunStep[]): WaitSummary {
   const { open, begun, ended, seen, seenBeforeRevision = seen, mailbox, rerun, dropped } = waits;
   const seenWithoutEmpty = seenBeforeRevision === -1 ? undefined : seenBeforeRevision;
   const notBegun = waits.fromStep?.children?.concat(waits.notBegun ?? []) ?? waits.notBegun;
@@ -497,6 +499,8 @@ export function summaryOf(waits: JobWaits): WaitSummary {
     seenWithoutEmpty,
     signals: mailbox.length,
     rerun,
+    ...(waits.oldRerunUntilMs &&
+      { oldRerun: { untilMs: waits.oldRerunUntilMs, begun: steps ?? [] } }),
     dropped,
     ...(waits.history && { historyId: waits.history.id }),
     ...(notBegun && { notBegun }),

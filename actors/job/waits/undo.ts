@@ -267,6 +267,7 @@ export function afterUndo(job: JobState, nowMs: number): JobPatch {
     checkpointNote: undefined,
     waits: {
       ...waits,
+      ...(rerun.length === 0 && { oldRerunUntilMs: 0 }),
       open: waits.open.filter(({ child }) => child === undefined),
       rerun: [...new Map(steps.map((step) => [JSON.stringify(step), step])).values()],
       dropped: [...new Set([...dropped, ...undone?.waits ?? [], ...calls.map(waitId)])],

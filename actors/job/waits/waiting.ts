@@ -200,13 +200,14 @@ export function suspend(
 }
 
 /** The waits of a job whose next attempt is to do `rerun` again. */
-export function toRerun(waits: JobWaits, rerun: Rerun): JobWaits {
+export function toRerun(waits: JobWaits, rerun: Rerun, hasOldLibrary = false): JobWaits {
   const sleeps = rerun.filter((one) => typeof one === "string").filter((id) =>
     id.startsWith("sleep:")
   );
   return {
     ...waits,
     rerun: rerun.filter((one) => typeof one !== "string"),
+    oldRerunUntilMs: hasOldLibrary ? undefined : 0,
     ...(sleeps.length > 0 && {
       open: waits.open.filter((wait) => !sleeps.includes(waitId(wait))),
       dropped: [...new Set([...waits.dropped ?? [], ...sleeps])].slice(-JOURNAL_LINES_MAX),

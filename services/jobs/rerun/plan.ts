@@ -19,6 +19,7 @@ import {
 } from "../../../actors/job/attempt/waits.ts";
 import type { JobMessage } from "../../../actors/job/messages.ts";
 import { stepOf } from "../../../actors/job/stream/line.ts";
+import { takenOver } from "../../../actors/job/start.ts";
 import type { JobState } from "../../../actors/job/state.ts";
 import type { KnownJob } from "../../../actors/job/submitting/submission.ts";
 import { undoOfCall } from "../../../actors/job/waits/change.ts";
@@ -36,9 +37,11 @@ import {
   type RerunRecord,
   type Signal,
   type StepUndo,
+  summaryOf,
 } from "../../../actors/job/waits/state.ts";
 import { otherStepsKeyOf, presentKeysOf, useKeyOf } from "../../../actors/job/waits/step_keys.ts";
 import { isReplacedChild, titleOf } from "../../../actors/job/waits/undo.ts";
+import { checkedRerun } from "../../../dispatch/old_rerun.ts";
 import { utf8Bytes } from "../../../runtime/json/text.ts";
 import { JOURNAL_LINES_MAX } from "../../../runtime/limits.ts";
 import type { RerunWish } from "../requests.ts";
@@ -171,7 +174,8 @@ export function planOf(history: CutHistory, rerun: RerunRecord): Plan {
 /** The tries that stay in the history, and run again as in any retry, unless the rerun begins at their fallback. */
 export function retriedOf({ job, lines, cut }: CutHistory): RerunTry[] {
   const steps = new Map(cut.keptSteps.map((step) => [step.id, step]));
-  return job.waits?.rerun?.filter(([name, turn]) => {
+  const { waits = NO_WAITS, begun } = takenOver(job);
+  return checkedRerun(lines, summaryOf(waits, begun))?.filter(([name, turn]) => {
     const step = steps.get(stepId({ name, turn }));
     return step !== undefined && !cut.targets.some((later) => isFallback(later, step, lines));
   }) ?? [];
