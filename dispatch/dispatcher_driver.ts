@@ -34,7 +34,7 @@ import type { Matching, Reservation, Runner } from "./runner.ts";
 import type { WaitCause } from "./wait_causes_driver.ts";
 
 /** Of the jobs whose handler nobody has. */
-export const NOBODY = "job/nobody";
+const NOBODY = "job/nobody";
 
 export interface DispatcherOptions
   extends

@@ -16,7 +16,6 @@
  *   dispatch.Q6. Where queues have weights, several jobs of a queue may do so, and each waits for as many more answers as
  *       there are jobs before it: otherwise the queue would get only one of the slots that become free together.
  *   dispatch.Q7. No job starts while its tenant's limits aren't known. The first keeps its slot as for a claim.
- *   dispatch.Q8. Room that a tenant keeps for one of its lanes (tenant.TT2) counts for the others like a job ahead of them.
  * @module
  */
 import { keyOfLane, queueOfLane } from "../actors/job/codec.ts";
@@ -27,6 +26,7 @@ import { isTenantLane, tenantLane } from "../actors/tenant/lanes.ts";
 import type { Peer } from "../runtime/cluster/peer.ts";
 import { ChurnMap } from "../runtime/memory/churn_map.ts";
 import { hasKey, laneWithoutKey } from "../runtime/snapshot.ts";
+import { TenantTurns } from "./tenant_turns.ts";
 
 /** A queue's limits; none: only the node's slots bound it. */
 export interface QueueSlotLimits {
@@ -68,19 +68,6 @@ export interface Tenants {
   arrivalOf(names: readonly string[]): Promise<unknown> | undefined;
 }
 
-/** The order in which the lanes of each tenant get its room (tenant_turns_driver.ts). */
-export interface Turns {
-  /** `isMiss`: the job had a runner, and room under its other limits. */
-  refused(tenant: string, lane: string, how: { isMiss: boolean }): void;
-  /** The tenant has room, or a claim may bring some, and no job has been offered it yet. */
-  opened(tenant: string): void;
-  started(tenant: string, lane: string, starts: { count: number; weight: number }): void;
-  /** The lane for which room of this tenant is kept; undefined: none. */
-  keeperOf(tenant: string): string | undefined;
-  /** The lanes that go before this one, in their order. They may have no jobs any more. */
-  before(tenant: string, lane: string): readonly string[];
-}
-
 /** A limit on the attempts of a lane. */
 export interface LaneLimit {
   /** The key's lane, its tenant's, the queue, or its group. */
@@ -104,7 +91,7 @@ class QueueCounts {
   readonly refused = new Map<string, Set<string>>();
   /** Null: no tenant has a limit. */
   tenants: Tenants | null = null;
-  turns: Turns | null = null;
+  readonly turns = new TenantTurns();
   admission: Admission | null = null;
   onFreed: (lane: string) => void = () => {};
   isPausedWithOthers: (line: string) => boolean = () => false;
@@ -137,17 +124,6 @@ export class Slots {
   /** Connects the permits; without them, cluster-wide limits are applied to this node alone. */
   join(admission: Admission): void {
     this.#queues.admission = admission;
-  }
-
-  /** Lets each tenant's queues take turns. */
-  joinTurns(turns: Turns): void {
-    this.#queues.turns = turns;
-  }
-
-  /** Tells whether jobs of this lane wait for this tenant's room. `hasDue`: it has due ones that a runner may take. */
-  waitsFor(tenant: string, lane: string, { hasDue }: { hasDue: boolean }): boolean {
-    return (hasDue || this.#ahead(lane) > 0) && this.tenantsOf(lane).includes(tenant) &&
-      !this.isPaused(laneWithoutKey(lane)) && !this.#queues.isKeyPaused(lane);
   }
 
   /** Applies tenants' limits, and counts the slots that are taken already. Also called when `lanesOf` has other answers. */
@@ -195,7 +171,7 @@ export class Slots {
     const tenants = this.tenantsOf(lane);
     return tenants.length === 0
       ? NONE
-      : tenants.flatMap((name) => this.#queues.turns?.before(name, lane) ?? NONE);
+      : tenants.flatMap((name) => this.#queues.turns.before(name, lane));
   }
 
   /** The tenant of this lane whose limit is known to be reached; undefined: none. */
@@ -203,9 +179,7 @@ export class Slots {
     const { tenants, admission } = this.#queues;
     for (const name of this.tenantsOf(lane)) {
       const limits = tenants!.limitsOf(name);
-      const kind = this.#leftIn(name) <= 0
-        ? "concurrency"
-        : admission?.refusalOf(name) ?? this.#keptFrom(lane, name);
+      const kind = this.#leftIn(name) <= 0 ? "concurrency" : admission?.refusalOf(name);
       if (kind && limits) return { name, kind, limits };
     }
     return undefined;
@@ -218,8 +192,7 @@ export class Slots {
 
   /** There may be room under the limits of this lane, queue or group. */
   freed(name: string): void {
-    const { onFreed, refused, tenants } = this.#queues;
-    if (tenants !== null && isTenantLane(name)) this.#open(name);
+    const { onFreed, refused } = this.#queues;
     onFreed(name);
     if (refused.size === 0) return;
     for (const group of [name, ...this.groupsOf(laneWithoutKey(name)), ...this.tenantsOf(name)]) {
@@ -283,8 +256,7 @@ export class Slots {
   reserve(lane: string, wanted = 1): number | LimitReached | "no-slot" | "claiming" {
     const free = this.freeFor(laneWithoutKey(lane));
     if (free <= 0) return "no-slot";
-    const most = Math.min(wanted, free);
-    const room = this.#admit(lane, { wanted: most, ahead: this.#ahead, hasRunner: true });
+    const room = this.#admit(lane, { wanted: Math.min(wanted, free), ahead: this.#ahead });
     if (typeof room === "number") this.#take(lane, room);
     return room;
   }
@@ -305,7 +277,7 @@ export class Slots {
     const resume = () => {
       this.#reserved--;
       this.#countIn(lane, -1, claiming);
-      const room = this.#admit(lane, { wanted: 1, ahead: NONE_AHEAD, hasRunner: true });
+      const room = this.#admit(lane, { wanted: 1, ahead: NONE_AHEAD });
       if (room === "claiming" && claimsLeft > 1) return this.claim(lane, done, claimsLeft - 1);
       if (room === 1) this.#take(lane, 1);
       else this.#reserved++;
@@ -319,7 +291,7 @@ export class Slots {
   #take(lane: string, count: number): void {
     this.force(lane, count);
     for (const name of this.tenantsOf(lane)) {
-      this.#queues.turns?.started(name, lane, {
+      this.#queues.turns.started(name, lane, {
         count,
         weight: this.weightOf(laneWithoutKey(lane)),
       });
@@ -345,8 +317,7 @@ export class Slots {
   refusalOf(lane: string): Refusal | null {
     if (this.#namesOf(lane).some((name) => this.#leftIn(name) <= 0)) return "concurrency";
     return this.sharedOf(lane).map((name) => this.#queues.admission?.refusalOf(name))
-      .find(Boolean) ??
-      this.tenantsOf(lane).map((name) => this.#keptFrom(lane, name)).find(Boolean) ?? null;
+      .find(Boolean) ?? null;
   }
 
   /** Refuses the lane if it is paused or known to be at a limit, but reserves and claims nothing. */
@@ -354,7 +325,7 @@ export class Slots {
     if (this.isPaused(laneWithoutKey(lane))) return "no-queue";
     if (this.#queues.isKeyPaused(lane)) return "no-key";
     if (!this.countsAttempts(lane) || this.refusalOf(lane) === null) return undefined;
-    const room = this.#admit(lane, { wanted: 1, ahead: NONE_AHEAD, hasRunner: false });
+    const room = this.#admit(lane, { wanted: 1, ahead: NONE_AHEAD });
     // Its next start has come in this very moment.
     if (typeof room === "number") this.#returnPermits(lane);
     return room === "no-key" || room === "no-queue" ? room : undefined;
@@ -365,7 +336,7 @@ export class Slots {
     if (!this.countsAttempts(lane)) return undefined;
     let tightest: LaneLimit | undefined;
     for (const name of this.#namesOf(lane)) {
-      const room = this.roomIn(name);
+      const room = Math.min(this.#leftIn(name), this.#queues.admission?.roomIn(name) ?? Infinity);
       if (Math.max(1, room) >= (tightest?.room ?? Infinity)) continue;
       tightest = { name, room, concurrency: this.#concurrencyOf(name) };
     }
@@ -411,7 +382,6 @@ export class Slots {
     this.#reserved--;
     this.#countIn(lane, -1);
     this.#returnPermits(lane);
-    if (this.#queues.tenants !== null) this.tenantsOf(lane).forEach((name) => this.#open(name));
     this.freed(lane);
   }
 
@@ -426,7 +396,6 @@ export class Slots {
     this.#running--;
     this.#countIn(lane, -1);
     for (const name of this.sharedOf(lane)) this.#queues.admission?.freed(name);
-    if (this.#queues.tenants !== null) this.tenantsOf(lane).forEach((name) => this.#open(name));
     this.freed(lane);
   }
 
@@ -444,78 +413,33 @@ export class Slots {
   /** How many jobs of the lane its limits allow. Their permits are taken, one at a time (dispatch.Q4). */
   #admit(
     lane: string,
-    { wanted, ahead, hasRunner }: {
-      readonly wanted: number;
-      readonly ahead: JobsAhead;
-      readonly hasRunner: boolean;
-    },
+    { wanted, ahead }: { readonly wanted: number; readonly ahead: JobsAhead },
   ): number | LimitReached | "claiming" {
     if (this.isPaused(laneWithoutKey(lane))) return "no-queue";
     if (this.#queues.isKeyPaused(lane)) return "no-key";
     if (!this.countsAttempts(lane)) return wanted;
     const { admission, tenants } = this.#queues;
     const names = this.#namesOf(lane);
-    const before: JobsAhead = this.#isKeptAny(lane)
-      ? (name) => ahead(name) + Number(this.#isKeptFrom(lane, name)) // (dispatch.Q8)
-      : ahead;
     let room = wanted;
     for (const name of names) {
       const state = tenants !== null && isTenantLane(name) ? tenants.need(name) : "known";
       if (state === "soon" && ahead(name) === 0) return "claiming"; // (dispatch.Q7)
-      room = state === "known" ? Math.min(room, this.#leftIn(name) - before(name)) : 0;
-      if (room <= 0) return this.#refusedBy(this.#widestRefusing(name, names), lane, hasRunner);
+      room = state === "known" ? Math.min(room, this.#leftIn(name) - ahead(name)) : 0;
+      if (room <= 0) return this.#refusedBy(name, lane);
     }
     if (this.sharedOf(lane).length === 0) return room;
-    const permit = admission?.admit(names, before, this.#waitersMax) ?? "held";
-    if (typeof permit === "object") return this.#refusedBy(permit.refusedBy, lane, hasRunner);
+    const permit = admission?.admit(names, ahead, this.#waitersMax) ?? "held";
+    if (typeof permit === "object") return this.#refusedBy(permit.refusedBy, lane);
     return permit === "held" ? 1 : permit;
   }
 
-  /**
-   * `name`, unless it is a tenant and a wider limit is known to have no permit. The job then waits for that, and comes
-   * back when only its tenant can refuse it (tenant.TT2).
-   */
-  #widestRefusing(name: string, names: readonly string[]): string {
-    const { admission } = this.#queues;
-    if (admission === null || !isTenantLane(name)) return name;
-    const wider = names.slice(0, names.findIndex(isTenantLane)).find((one) =>
-      admission.refusalOf(one)
-    );
-    const answer = wider && admission.admit([wider]);
-    return typeof answer === "object" ? answer.refusedBy : name;
-  }
-
-  /** Tells the tenant's turns if it has room, or a claim may bring some. */
-  #open(tenant: string): void {
-    const { admission, turns } = this.#queues;
-    if (this.#leftIn(tenant) > 0 && !admission?.refusalOf(tenant)) turns?.opened(tenant);
-  }
-
-  #isKeptAny(lane: string): boolean {
-    return this.tenantsOf(lane).some((name) => this.#isKeptFrom(lane, name));
-  }
-
-  #isKeptFrom(lane: string, tenant: string): boolean {
-    return (this.#queues.turns?.keeperOf(tenant) ?? lane) !== lane;
-  }
-
-  /** The tenant's limit whose only room is kept for another lane; null: none (dispatch.Q8). */
-  #keptFrom(lane: string, tenant: string): Refusal | null {
-    if (!this.#isKeptFrom(lane, tenant) || this.roomIn(tenant) > 1) return null;
-    const hasRate = this.#queues.tenants?.limitsOf(tenant)?.rate;
-    return hasRate && this.#leftIn(tenant) > 1 ? "rate" : "concurrency";
-  }
-
-  #refusedBy(name: string, lane: string, hasRunner: boolean): LimitReached {
-    const { refused, turns, admission } = this.#queues;
+  #refusedBy(name: string, lane: string): LimitReached {
+    const { refused, turns } = this.#queues;
     const line = laneWithoutKey(lane);
     if (name === line) return "no-queue";
     if (name === lane) return "no-key";
     const isTenant = isTenantLane(name);
-    if (isTenant) {
-      const isMiss = hasRunner && this.#leftIn(lane) > 0 && !admission?.refusalOf(lane);
-      turns?.refused(name, lane, { isMiss });
-    }
+    if (isTenant) turns.refused(name, lane);
     refused.set(name, (refused.get(name) ?? new Set<string>()).add(isTenant ? lane : line));
     return isTenant ? "no-key" : "no-queue";
   }
@@ -545,11 +469,6 @@ export class Slots {
     const line = laneWithoutKey(name);
     const limits = this.#queues.limits.get(line) ?? OPEN;
     return (name === line ? limits.concurrency : concurrencyOf(name, limits)) ?? Infinity;
-  }
-
-  /** How many more attempts this limit allows without a claim. */
-  roomIn(name: string): number {
-    return Math.min(this.#leftIn(name), this.#queues.admission?.roomIn(name) ?? Infinity);
   }
 
   #leftIn(name: string): number {

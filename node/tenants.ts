@@ -11,10 +11,8 @@ import type { NodeSettings } from "../actors/node_settings.ts";
 import { isQueuePattern, queuePattern } from "../actors/queue/pauses.ts";
 import { tenantLane, tenantOfLane, tenantsLine, tenantsQueue } from "../actors/tenant/lanes.ts";
 import { limitsInForce, NOT_SET } from "../actors/tenant/limits.ts";
-import { NOBODY } from "../dispatch/dispatcher_driver.ts";
 import type { Slots } from "../dispatch/slots.ts";
 import type { TenantLimits } from "../dispatch/tenant_limits_driver.ts";
-import { TenantTurns } from "../dispatch/tenant_turns_driver.ts";
 import { laneWithoutKey } from "../runtime/snapshot.ts";
 import type { QueueSettingsCache } from "../services/jobs/queue_settings_cache.ts";
 import { askUpgraded, limitChangesOf } from "../services/limits/limit_changes_driver.ts";
@@ -45,18 +43,6 @@ export function applyTenants(options: TenantsOptions): TenantService {
   const { host: { clock, system, nodes }, queues, slots, permits, tenantLimits, allows } = options;
   const configured = options.settings.tenants;
   const runningIn = (pattern: string) => [...slots.takenByTenant(pattern).keys()];
-
-  const hasDue = (lane: string) => system.poolsOf(lane).some((pool) => pool !== NOBODY);
-  slots.joinTurns(
-    new TenantTurns({
-      clock,
-      nodeCount: () => nodes.all().length,
-      isWaiting: (tenant, lane) => slots.waitsFor(tenant, lane, { hasDue: hasDue(lane) }),
-      hasRoom: (tenant) => slots.roomIn(tenant) > 0,
-      onKept: (tenant, isKept) => permits.reserve(tenant, isKept),
-      onUnused: (tenant) => slots.freed(tenant),
-    }),
-  );
 
   let isLooking = false;
   const look = () => {

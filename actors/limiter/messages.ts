@@ -47,8 +47,6 @@ export interface PermitGrant {
   readonly held: number;
   /** The number to reduce to, as its attempts end; null: no need. */
   readonly share: number | null;
-  /** Only for a tenant: the nodes hold more permits than its limit, so none beyond `share` may be used. */
-  readonly isOverdrawn?: boolean;
   /** Starts, each some ms from now on. */
   readonly starts: readonly {
     readonly inMs: number;

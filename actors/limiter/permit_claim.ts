@@ -77,7 +77,6 @@ export function handleClaim(
       gate: claim.gate,
       held: permits.held,
       share: permits.share,
-      ...(claim.limits !== undefined && isOverdrawn(others, claim, scene) && { isOverdrawn: true }),
       starts: (starts?.starts ?? []).map(([atMs, count]) => ({
         inMs: atMs - scene.nowMs,
         atMs,
@@ -115,14 +114,6 @@ function isGone(
   { nowMs, lagMs, lives: isAlive }: Pick<ClaimContext, "nowMs" | "lagMs" | "lives">,
 ): boolean {
   return !isAlive(boot) && Math.abs(nowMs - heardMs) > HOLDER_QUIET_MS + lagMs;
-}
-
-function isOverdrawn(
-  others: readonly PermitHolder[],
-  { keep }: PermitClaim,
-  { limits }: ClaimContext,
-): boolean {
-  return others.reduce((sum, { held }) => sum + held, keep) > (limits.concurrency ?? Infinity);
 }
 
 /** It has lately claimed starts. */

@@ -259,11 +259,6 @@ export class NodeSystem implements ActorSystem {
     else this.#wakeups.pump();
   }
 
-  /** The pools in which the key of this base lane has due actors. */
-  poolsOf(key: string): string[] {
-    return this.#wakeups.poolsOf(key);
-  }
-
   /** The admission control puts lanes into other pools now. */
   regroup(): void {
     this.#wakeups.regroup();

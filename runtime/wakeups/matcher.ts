@@ -121,12 +121,6 @@ export class Matcher {
     return this.#pools.get(pool)?.size ?? 0;
   }
 
-  /** The pools in which the key of this base lane has actors, blocked or not. */
-  poolsOf(key: string): string[] {
-    const queues = this.#queues.get(laneWithoutKey(key)) ?? NONE;
-    return queues.filter(({ keys }) => keys.has(key)).map(({ pool }) => pool.name);
-  }
-
   frontOf(name: string): PoolFront | undefined {
     const pool = this.#pools.get(name);
     const key = (pool?.long.first ?? pool?.short.first)?.ready.first;

@@ -493,11 +493,6 @@ export class NearWindow {
     return this.#queues.nextIn(lane, most);
   }
 
-  /** The pools in which the key of this base lane has due entries. */
-  poolsOf(key: string): string[] {
-    return this.#queues.poolsOf(key);
-  }
-
   /** Moves entries that have become due to their lanes. */
   #advance(nowMs: number): void {
     const untilMs = nowMs + ARM_AHEAD_MS;

@@ -172,11 +172,6 @@ export class ReadyQueues<Entry extends DueEntry> {
     return this.#lanes.get(name)?.peek() !== undefined;
   }
 
-  /** As in `Matcher`, as of the last match. */
-  poolsOf(key: string): string[] {
-    return this.#matcher.poolsOf(key);
-  }
-
   /** The first entries of a lane, which stay in place. */
   nextIn(name: string, most: number): readonly Entry[] {
     const lane = this.#lanes.get(name);

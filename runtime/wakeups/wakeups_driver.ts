@@ -210,11 +210,6 @@ export class WakeupsDriver {
     this.#feed({ kind: "freed", lane });
   }
 
-  /** The pools in which the key of this base lane has due actors. */
-  poolsOf(key: string): string[] {
-    return this.#window.poolsOf(key);
-  }
-
   /** The admission control puts lanes into other pools now. */
   regroup(): void {
     this.#feed({ kind: "regrouped" });

@@ -6,8 +6,7 @@
  * sim.TL2. No more of a tenant's attempts start within a period than its rate.
  * sim.TL3. Without faults, a job that is due doesn't wait for `WAIT_MS` unless, at some moment of that time, one of its own
  * limits is reached, or the slots of a process are all at work. So a tenant with a backlog reaches its limit, one at
- * its limit holds up no other, and no permit stays with a parent that waits. The exception is the room for one job that
- * a tenant keeps while another of its jobs has long waited in a busy queue (tenant.TT2).
+ * its limit holds up no other, and no permit stays with a parent that waits or with a job that lacks another.
  * @module
  */
 import { RATE_START_KEPT_MS } from "../../runtime/limits.ts";
@@ -119,28 +118,19 @@ function hasReasonToWait(job: JobHistory, span: Span, evidence: Evidence): boole
     const starts = startsIn({ fromMs: span.fromMs - periodMs, toMs: span.toMs }, history, among);
     return starts.some((atMs, at) => (starts[at + limit - 1] ?? Infinity) - atMs <= periodMs);
   };
-  const limitsOf = (queue: string) => plan.queues.find(({ name }) => name === queue)!;
-  const isBusyFor = ({ queue, isRemote }: JobHistory) => {
-    const { concurrency, rate } = limitsOf(queue);
-    const inQueue: Among = (other) => other.queue === queue;
-    const alike = works.filter((work) => work.job.isRemote === isRemote);
-    const slots = isRemote ? WORKER_SLOTS : SLOTS;
-    const byProcess = Map.groupBy(alike, ({ process }) => process);
-    return byProcess.values().some((all) => peakOf(all) >= slots) || isFull(concurrency, inQueue) ||
-      rate !== null && isSpent(rate.limit, rate.perMs, inQueue);
-  };
-  if (isBusyFor(job)) return true;
-  if (tenant === null) return false;
+  const { concurrency, rate, perKey } = plan.queues.find(({ name }) => name === job.queue)!;
+  const inQueue: Among = ({ queue }) => queue === job.queue;
   const ofTenant: Among = (other) => other.tenant === tenant;
-  const isStarving: Among = (other) =>
-    other.waits.some(({ fromMs, toMs }) => fromMs < span.fromMs && toMs > span.fromMs) &&
-    isBusyFor(other);
-  const kept = history.jobs.values().filter(ofTenant).some(isStarving) ? 1 : 0;
-  const starts = Math.min(...limits.valuesOf(tenant, RATE, span));
-  const { perKey } = limitsOf(job.queue);
-  return isFull(perKey.concurrency, (other) => other.queue === job.queue && ofTenant(other)) ||
-    isFull(Math.min(...limits.valuesOf(tenant, CONCURRENCY, span)) - kept, ofTenant) ||
-    isSpent(starts - kept, plan.perMs, ofTenant);
+  const alike = works.filter((work) => work.job.isRemote === job.isRemote);
+  const slots = job.isRemote ? WORKER_SLOTS : SLOTS;
+  if (Map.groupBy(alike, ({ process }) => process).values().some((all) => peakOf(all) >= slots)) {
+    return true;
+  }
+  if (isFull(concurrency, inQueue) || rate && isSpent(rate.limit, rate.perMs, inQueue)) return true;
+  if (tenant === null) return false;
+  return isFull(perKey.concurrency, (other) => inQueue(other) && ofTenant(other)) ||
+    isFull(Math.min(...limits.valuesOf(tenant, CONCURRENCY, span)), ofTenant) ||
+    isSpent(Math.min(...limits.valuesOf(tenant, RATE, span)), plan.perMs, ofTenant);
 }
 
 function workingAt(atMs: number, works: readonly Work[]): Work[] {

@@ -7,7 +7,7 @@ import { shardOf } from "../../runtime/ids.ts";
 import type { Draft } from "../../runtime/snapshot.ts";
 import { SHARDS } from "../../sim/streams/whole_node.ts";
 import { lostCalls } from "../support/lost_calls.ts";
-import { VirtualCluster, type Worked } from "../support/virtual_cluster.ts";
+import { VirtualCluster } from "../support/virtual_cluster.ts";
 
 const QUEUES = ["one", "two", "three"];
 const HOUR_MS = 3_600_000;
@@ -315,110 +315,32 @@ for (const hasOwn of [true, false]) {
   });
 }
 
-/** Others keep the queue `team.one` busy with jobs of this length. Returns how the tenant's jobs run there. */
-type Crowd = (cluster: VirtualCluster, ms: number) => Promise<{ isRemote?: boolean }>;
-
-const CROWDS = {
-  "keep at its limit": async (cluster, ms) => {
-    await cluster.ask("PUT /queue/team.one", { concurrency: 1 });
-    await cluster.submit(200, { queue: "team.one", key: "b", ms });
-    return {};
-  },
-  "keep at its rate": async (cluster, ms) => {
-    await cluster.ask("PUT /queue/team.one", { rate: { limit: 1, per: `${ms}ms` } });
-    await cluster.submit(200, { queue: "team.one", key: "b", ms: 1 });
-    return {};
-  },
-  "keep without a free worker": async (cluster, ms) => {
-    cluster.startWorker();
-    await cluster.submit(700, { queue: "team.one", key: "b", ms, isRemote: true });
-    return { isRemote: true };
-  },
-} satisfies Record<string, Crowd>;
-
-for (const [what, crowd] of Object.entries<Crowd>(CROWDS)) {
-  for (const limits of [{ concurrency: 1 }, { rate: { limit: 1, per: "1700ms" } }]) {
-    const limit = Object.keys(limits)[0];
-    test(`a queue that others ${what} gets turns under a tenant's ${limit} (tenant.TT2)`, async (cluster) => {
-      await cluster.ask("PUT /tenant/a", limits);
-      const place = await crowd(cluster, 1_130);
-      await cluster.submit(500, { queue: "two", key: "a", ms: 370 });
-      await cluster.pass(2_000);
-      await cluster.submit(3, { queue: "team.one", key: "a", ms: 100, ...place });
-      const turns = () => countIn(cluster.startsOf("a"), "team.one");
-      for (let seconds = 0; seconds < 90 && turns() < 3; seconds++) await cluster.pass(1_000);
-      assert.deepEqual([turns(), cluster.peakOf("a")], [3, 1]);
-    });
-  }
-}
-
-test("room that is kept for a busy queue costs others nothing, and its tenant at most a quarter (tenant.TT3)", async (cluster) => {
+test("a queue that others keep at its limit runs a tenant's jobs when its other queues are empty", async (cluster) => {
   await cluster.ask("PUT /tenant/a", { concurrency: 1 });
-  await CROWDS["keep at its limit"](cluster, 937);
-  await cluster.submit(900, { queue: "two", key: "a", ms: 113 });
-  await cluster.submit(60, { queue: "team.one", key: "a", ms: 100 });
-  await cluster.pass(60_000);
-  const busyMs = (all: readonly Worked[]) => all.reduce((sum, { ms }) => sum + ms, 0);
-  const inQueue = cluster.worked.filter(({ queue }) => queue === "team.one");
-  const [tenantMs, queueMs] = [busyMs(cluster.startsOf("a")), busyMs(inQueue)];
-  const turns = countIn(cluster.startsOf("a"), "team.one");
-  assert.ok(tenantMs > 42_000 && queueMs > 57_000 && turns >= 5, `${[tenantMs, queueMs, turns]}`);
-});
-
-/** Leaves room of the tenant "a" kept for jobs in the queue "one", whose ids it returns. */
-async function keepRoom(cluster: VirtualCluster, concurrency: number): Promise<string[]> {
-  await cluster.ask("PUT /tenant/a", { concurrency });
   await cluster.ask("PUT /queue/one", { concurrency: 1 });
-  await cluster.submit(30, { queue: "one", key: "b", ms: 20_130 });
-  await cluster.submit(300 * concurrency, { queue: "two", key: "a", ms: 1_700 });
-  await cluster.pass(1_000);
-  const ids = await cluster.submit(6, { queue: "one", key: "a", ms: 100 });
-  const running = () => cluster.startsOf("a").filter(({ toMs }) => toMs === Infinity).length;
-  for (let seconds = 0, idle = 0; idle < 3; seconds++) {
-    assert.ok(seconds < 170, "room is kept");
-    await cluster.pass(1_000);
-    idle = running() < concurrency ? idle + 1 : 0;
-  }
-  return ids;
-}
-
-for (
-  const [what, end] of Object.entries<(cluster: VirtualCluster, ids: string[]) => Promise<unknown>>(
-    {
-      "is cancelled": async (cluster, ids) => {
-        for (const id of ids) await cluster.ask(`POST /job/${id}/revoke`);
-      },
-      "has its queue paused": (cluster) => cluster.ask("PUT /queue/one", { paused: true }),
-      "has its key paused": (cluster) =>
-        cluster.ask("PUT /queue/one/cooldown", { key: "a", for: "1h" }),
-    },
-  )
-) {
-  test(`no room stays kept for a job that ${what}`, async (cluster) => {
-    await end(cluster, await keepRoom(cluster, 1));
-    const sinceMs = cluster.time.nowMs;
-    await cluster.pass(1_000);
-    assert.equal(cluster.startsOf("a", sinceMs).length, 1);
-  });
-}
-
-test("only one permit is kept, and a changed limit applies to it", async (cluster) => {
-  await keepRoom(cluster, 3);
-  const peakIn = async (ms: number) => {
-    const sinceMs = cluster.time.nowMs + 10;
-    await cluster.pass(ms);
-    return cluster.peakOf("a", sinceMs);
-  };
-  assert.equal(await peakIn(3_000), 2);
-  await cluster.ask("PUT /tenant/a", { concurrency: 6 });
-  assert.ok(await peakIn(3_000) >= 5);
-  await cluster.ask("PUT /tenant/a", { concurrency: 1 });
-  assert.equal(await peakIn(60_000), 1);
+  await cluster.submit(200, { queue: "one", key: "b", ms: 130 });
+  await cluster.submit(10, { queue: "two", key: "a", ms: 170 });
+  await cluster.submit(3, { queue: "one", key: "a", ms: 100 });
+  await cluster.pass(8_000);
+  assert.deepEqual([cluster.startsOf("a").length, cluster.peakOf("a")], [13, 1]);
 });
 
-Deno.test("the nodes take turns at a queue's low rate (limiter.HS7)", async () => {
+test("a limit for each key in a tenant's other queues leaves room for a queue that is at its limit", async (cluster) => {
+  await cluster.ask("PUT /tenant/a", { concurrency: 2 });
+  await cluster.ask("PUT /queue/one", { concurrency: 1 });
+  await cluster.ask("PUT /queue/two", { perKey: { concurrency: 1 } });
+  await cluster.submit(200, { queue: "one", key: "b", ms: 130 });
+  await cluster.submit(200, { queue: "two", key: "a", ms: 170 });
+  await cluster.pass(500);
+  await cluster.submit(5, { queue: "one", key: "a", ms: 100 });
+  await cluster.pass(10_000);
+  assert.equal(countIn(cluster.startsOf("a"), "one"), 5);
+});
+
+Deno.test("the nodes take turns at a queue's low rate (limiter.HS6)", async () => {
   const cluster = await VirtualCluster.start(3);
-  await CROWDS["keep at its rate"](cluster, 1_130);
+  await cluster.ask("PUT /queue/team.one", { rate: { limit: 1, per: "1130ms" } });
+  await cluster.submit(200, { queue: "team.one", key: "b", ms: 1 });
   await cluster.pass(5_000);
   await cluster.submit(9, { queue: "team.one", key: "c", ms: 1 });
   await cluster.pass(45_000);

@@ -8,8 +8,6 @@
  * want some. limiter.PG2. Permits that were not confirmed since this node's lease was last invalid are not used.
  * limiter.PG3. Permits that a claim returns are not used any more, whether the claim arrives or not.
  * limiter.PG4. A node that has no slot for its permits stops wanting them: they wait at the limiter for one that has.
- * limiter.PG5. A reserved permit stays like that of a running attempt, whatever the node's share, unless the nodes hold
- * more than the limit.
  * @module
  */
 import {
@@ -32,10 +30,7 @@ export interface LimitUsage {
 
 /** The permits of one limit. */
 export class HeldPermits {
-  /** One permit beyond those in use is reserved (limiter.PG5). */
-  isReserved = false;
   #held = 0;
-  #isOverdrawn = false;
   /** The number to reduce to, because others want some. */
   #share: number | null = null;
   #confirmed = true;
@@ -75,7 +70,7 @@ export class HeldPermits {
 
   /** How many more attempts can be admitted beside `taken` (limiter.PG1, limiter.PG2). */
   room(taken: number): number {
-    return Math.max(this.#sharedRoom(taken), this.#reservedBeside(taken));
+    return this.#confirmed ? Math.max(0, Math.min(this.#held, this.#share ?? Infinity) - taken) : 0;
   }
 
   /** An attempt was admitted, and is included in `taken`. */
@@ -100,14 +95,11 @@ export class HeldPermits {
   }
 
   /** When to claim at the latest, ms: to return permits, or to repeat a request. */
-  review({ taken: running, nowMs }: LimitUsage): number {
-    const taken = running + this.#reservedBeside(running);
+  review({ taken, nowMs }: LimitUsage): number {
     const isWanted = this.#share !== null;
     if (this.#held > Math.max(taken, this.#share ?? Infinity)) return nowMs;
     if (nowMs < this.#keptUntilMs) return this.#claimedMs + PERMIT_RENEW_MS;
-    this.#unusedSinceMs = this.#sharedRoom(taken) > 0
-      ? Math.min(this.#unusedSinceMs, nowMs)
-      : Infinity;
+    this.#unusedSinceMs = this.room(taken) > 0 ? Math.min(this.#unusedSinceMs, nowMs) : Infinity;
     if (
       (this.#wished && !this.isUncontested() || isWanted) &&
       nowMs - this.#unusedSinceMs >= PERMIT_UNUSED_MS + this.#lagMs / 2
@@ -134,8 +126,7 @@ export class HeldPermits {
   }
 
   /** The fields of a claim now (limiter.PG3). */
-  claim({ taken: running, nowMs }: LimitUsage): Pick<PermitClaim, "keep" | "want"> {
-    const taken = running + this.#reservedBeside(running);
+  claim({ taken, nowMs }: LimitUsage): Pick<PermitClaim, "keep" | "want"> {
     const wishes = this.#inDemand(nowMs);
     const useful = !this.#confirmed
       ? 0
@@ -150,22 +141,12 @@ export class HeldPermits {
   }
 
   /** Takes the answer to the last claim. */
-  granted({ held, share, lagMs = 0, isOverdrawn = false }: PermitGrant): void {
-    this.#isOverdrawn = isOverdrawn;
+  granted({ held, share, lagMs = 0 }: PermitGrant): void {
     this.#lagMs = lagMs;
     this.#unsatisfied = this.#wished && held <= this.#held;
     this.#confirmed = true;
     this.#held = held;
     this.#share = share;
-  }
-
-  #sharedRoom(taken: number): number {
-    return this.#confirmed ? Math.max(0, Math.min(this.#held, this.#share ?? Infinity) - taken) : 0;
-  }
-
-  /** (limiter.PG5) */
-  #reservedBeside(taken: number): number {
-    return this.isReserved && this.#confirmed && !this.#isOverdrawn && this.#held > taken ? 1 : 0;
   }
 
   #inDemand(nowMs: number): boolean {

@@ -6,8 +6,8 @@
  * withheld from other nodes. limiter.HS3. A start that is not used is returned. limiter.HS4. If the rate has a `burst`,
  * starts that were not used in time don't add up to a larger one. limiter.HS5. Starts of a low rate are claimed ahead
  * only while free slots wait for them. Otherwise they stay at the limiter, for the first node that has a slot.
- * limiter.HS6. A reserved start is claimed ahead, and exchanged when it gets too old. limiter.HS7. Of a low rate, a node
- * claims earlier each time that it got none. Otherwise the one nearest to the limiter would get every start.
+ * limiter.HS6. Of a low rate, a node claims earlier each time that it got none. Otherwise the one nearest to the limiter
+ * would get every start.
  * @module
  */
 import {
@@ -44,8 +44,6 @@ const PROMPT_SLOTS_MIN = 3;
 
 /** The starts of one limit. */
 export class HeldStarts {
-  /** One start is reserved (limiter.HS6). */
-  isReserved = false;
   #granted: Granted[] = [];
   /** To be returned (limiter.HS3). */
   #unused: Starts[] = [];
@@ -64,7 +62,7 @@ export class HeldStarts {
   #isNeeded = false;
   /** That need came after the last claim was sent, so its answer doesn't meet it. */
   #isNeedNew = false;
-  /** Claims in a row that have brought no start (limiter.HS7). */
+  /** Claims in a row that have brought no start (limiter.HS6). */
   #denials = 0;
   #lagMs = 0;
 
@@ -122,9 +120,7 @@ export class HeldStarts {
   /** An attempt was refused; returns when to claim, ms, Infinity: there will be starts. */
   refused(nowMs: number): number {
     this.#refusedMs = nowMs;
-    // Beside a reserved start, the job needs a second one.
-    const nextMs = this.isReserved ? this.#moreAtMs - RATE_LEAD_MS : this.nextMs;
-    if (nextMs <= nowMs && !this.#isNeeded && !this.#claimsAhead) {
+    if (this.nextMs <= nowMs && !this.#isNeeded && !this.#claimsAhead) {
       this.#isNeeded = this.#isNeedNew = true;
       this.#promptSlots = nowMs - this.#moreAtMs < PERMIT_UNUSED_MS + this.#lagMs
         ? this.#promptSlots + 1
@@ -140,8 +136,9 @@ export class HeldStarts {
   review(nowMs: number): number {
     this.#dropOld(nowMs);
     if (this.#unused.length > 0 || this.#isNeeded && this.#isNeedNew) return nowMs;
-    const wantsSome = this.isReserved || this.#claimsAhead && this.#inDemand(nowMs);
-    if (this.#granted.length === 0 && wantsSome) return Math.max(nowMs, this.#claimAheadAtMs);
+    if (this.#granted.length === 0 && this.#claimsAhead && this.#inDemand(nowMs)) {
+      return Math.max(nowMs, this.#claimAheadAtMs);
+    }
     return this.#isUnneeded(nowMs) ? nowMs : Infinity;
   }
 
@@ -156,17 +153,13 @@ export class HeldStarts {
     this.#isNeedNew = false;
     const isWanted = this.#inDemand(nowMs) && !this.#isUnneeded(nowMs);
     if (!isWanted) {
-      const first = this.isReserved ? this.#granted[0] : undefined;
-      if (first && --first.count === 0) this.#granted.shift();
       this.#giveUp(this.#granted.length);
-      if (first) this.#granted.push({ ...first, count: 1 });
       this.#refusedMs = -Infinity;
       this.#promptSlots = 0;
       this.#portion = 1;
     }
     if (this.#unused.length > 0) this.#moreAtMs = -Infinity;
     const unused = this.#unused.splice(0);
-    if (this.isReserved && this.#granted.length === 0) return { starts: this.#portion, unused };
     if (this.#claimsAhead) return { starts: isWanted ? this.#portion : 0, unused };
     return { starts: isWanted && this.#isNeeded ? 1 : 0, aheadMs: RATE_LEAD_MS, unused };
   }
@@ -190,7 +183,7 @@ export class HeldStarts {
     }
   }
 
-  /** (limiter.HS7) */
+  /** (limiter.HS6) */
   get #claimAheadAtMs(): number {
     const leadMs = RATE_AHEAD_MS / 2 + (this.isLow ? this.#denials * PERMIT_REVIEW_MS : 0);
     return this.#moreAtMs - Math.min(leadMs, RATE_AHEAD_MS - PERMIT_REVIEW_MS);
@@ -214,20 +207,14 @@ export class HeldStarts {
   #isUnneeded(nowMs: number): boolean {
     const sinceMs = Math.max(this.#refusedMs, this.nextMs);
     const idleMs = this.isLow ? PERMIT_UNUSED_MS : RATE_IDLE_MS;
-    const hasSpare = this.#granted.length > 1 ||
-      (this.#granted[0]?.count ?? 0) > Number(this.isReserved);
-    return hasSpare && nowMs - sinceMs >= idleMs + this.#lagMs;
+    return this.#granted.length > 0 && nowMs - sinceMs >= idleMs + this.#lagMs;
   }
 
   #dropOld(nowMs: number): void {
     const burstMs = Math.max(KEPT_MS_MIN, (this.rate.burst ?? Infinity) * this.#paceMs);
-    // Once another node has claimed the next start, a reserved one can't be exchanged any more (limiter.HS6).
-    const exchangeMs = this.#paceMs - RATE_AHEAD_MS - 2 * PERMIT_REVIEW_MS;
-    const reservedMs = this.isReserved && exchangeMs >= PERMIT_REVIEW_MS ? exchangeMs : Infinity;
-    const oldestMs = nowMs - Math.min(RATE_START_KEPT_MS, burstMs, reservedMs) - this.#lagMs;
+    const oldestMs = nowMs - Math.min(RATE_START_KEPT_MS, burstMs) - this.#lagMs;
     const first = this.#granted.findIndex(({ fromMs }) => fromMs >= oldestMs);
     this.#giveUp(first < 0 ? this.#granted.length : first);
-    if (this.isReserved && this.#unused.length > 0) this.#moreAtMs = -Infinity;
   }
 
   /** The first `count` of the granted ones will be returned (limiter.HS3). */

@@ -21,7 +21,6 @@
  * Those of other keys would only enlarge the limiter's commits.
  * limiter.PB8. After a tenant's limits have changed, its permits are used again only when a claim with the new ones is
  * answered.
- * limiter.PB9. A reserved limit claims one permit and start that no job asks for, and keeps them.
  * Not here: messages to limiters, and timers (permits_driver.ts).
  * @module
  */
@@ -94,8 +93,6 @@ interface LocalLimit {
   own?: RunLimits;
   /** The claim under way has earlier limits (limiter.PB8). */
   isOutdated?: boolean;
-  /** (limiter.PB9) */
-  isReserved?: boolean;
   permits: HeldPermits | null;
   starts: HeldStarts | null;
   claimAtMs: number;
@@ -239,16 +236,6 @@ export class LocalPermits {
     const gate = this.#limits.get(name);
     if (gate === undefined) return this.#isLimited(name) ? 0 : Infinity;
     return Math.min(this.#roomOf(gate, nowMs), gate.starts?.isLow ? 1 : Infinity);
-  }
-
-  /** (limiter.PB9) */
-  reserve(lane: string, { isReserved, nowMs }: { isReserved: boolean; nowMs: number }): void {
-    const gate = isReserved && this.#isLimited(lane)
-      ? this.#limitOf(lane, this.#lines.get(laneWithoutKey(lane))!)
-      : this.#limits.get(lane);
-    if (gate === undefined) return;
-    gate.isReserved = isReserved;
-    this.#check(gate, nowMs);
   }
 
   /** An admitted job did not start. */
@@ -511,7 +498,7 @@ export class LocalPermits {
   #isIdle(gate: LocalLimit, nowMs: number): boolean {
     const { name, permits, starts } = gate;
     return (permits?.isIdle ?? true) && (starts?.isIdle(nowMs) ?? true) &&
-      this.#isConfirmed(gate) && this.taken(name) === 0 && !gate.isReserved;
+      this.#isConfirmed(gate) && this.taken(name) === 0;
   }
 
   #isClaiming(gate: LocalLimit, nowMs: number): boolean {
@@ -532,12 +519,6 @@ export class LocalPermits {
   }
 
   #check(gate: LocalLimit, nowMs: number): void {
-    const isReserved = gate.isReserved === true;
-    if (gate.starts) gate.starts.isReserved = isReserved;
-    if (gate.permits) gate.permits.isReserved = isReserved;
-    if (isReserved && !gate.isAsking && gate.permits?.room(this.taken(gate.name)) === 0) {
-      this.#claimBy(gate, gate.permits.refused(nowMs), nowMs);
-    }
     const permits = gate.permits?.review({ taken: this.taken(gate.name), nowMs }) ?? Infinity;
     this.#claimBy(gate, Math.min(permits, gate.starts?.review(nowMs) ?? Infinity), nowMs);
   }

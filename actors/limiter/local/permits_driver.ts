@@ -109,12 +109,6 @@ export class PermitsDriver implements Admission {
     return this.#permits.roomIn(name, this.#nowMs);
   }
 
-  /** While `isReserved`, this node gets and keeps one permit and start of this tenant's lane beyond those in use. */
-  reserve(lane: string, isReserved: boolean): void {
-    this.#permits.reserve(lane, { isReserved, nowMs: this.#nowMs });
-    this.#flushSoon();
-  }
-
   returned(lane: string): void {
     this.#permits.returned(lane, this.#nowMs);
     this.#flushSoon();
