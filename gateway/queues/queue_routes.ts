@@ -168,10 +168,12 @@ function setRoute({ pausesOf, configuredOf, node }: QueueParts): Route {
       const lateOrder = await lateOrderProblem(jobs, [now, update]);
       if (lateOrder !== null) return lateOrder;
       if (forMs !== undefined) await pauses.pauseQueues(name, forMs);
-      const settings = forMs !== undefined && !hasLimits
-        ? now
-        : await jobs.setQueue(hasLimits ? update : { ...update, only: "pause" });
-      if (paused === false) await pauses.pauseQueues(name, 0);
+      // Jobs that a timed pause holds must meet the new limits. Without any, they needn't wait for a dead node.
+      const limited = hasLimits ? await jobs.setQueue(update) : now;
+      const [settings] = await Promise.all([
+        hasLimits || forMs !== undefined ? limited : jobs.setQueue({ ...update, only: "pause" }),
+        paused === false && pauses.pauseQueues(name, 0),
+      ]);
       const answer = await currentView(settings, { jobs, pauses, configured, node });
       const isDetached = now.followsConfiguration && answer.limitsFrom === "store";
       const texts = [
@@ -241,8 +243,10 @@ function pauseAllRoute(pausesOf: ServiceOf, paused: boolean): Route {
     handle: async ({ body }, caller) => {
       const [{ jobs }, pauses] = [caller, pausesOf(caller)];
       const [pattern, forMs] = [queuePattern(body.namespace), lengthIn(body)];
-      if (forMs === undefined) await jobs.setQueue({ ...defaultQueueSettings(pattern), paused });
-      if (forMs !== undefined || !paused) await pauses.pauseQueues(pattern, forMs ?? 0);
+      await Promise.all([
+        forMs === undefined && jobs.setQueue({ ...defaultQueueSettings(pattern), paused }),
+        (forMs !== undefined || !paused) && pauses.pauseQueues(pattern, forMs ?? 0),
+      ]);
       const known = await jobs.queueSettings();
       const isEndless = forMs !== undefined &&
         known.some((one) => one.name === pattern && one.paused);

@@ -27,6 +27,7 @@ import {
 } from "../../actors/queue/state.ts";
 import type { HandlerInfo } from "../../dispatch/executor.ts";
 import type { WaitCauses } from "../../dispatch/wait_causes_driver.ts";
+import { askIdempotent } from "../../runtime/actor/idempotent_ask_driver.ts";
 import { unanswered } from "../../runtime/actor/unanswered.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { turnedCursor } from "../../runtime/store/cursor.ts";
@@ -632,12 +633,12 @@ class Jobs implements JobService {
     const { name, keys: keysInForce = {}, pauses: _, weight = 1, ...rest } = settings;
     const set: QueueMessage = { kind: "set", ...rest, weight, keysInForce };
     const ref = this.#system.ref<QueueMessage, QueueReply>(QUEUE_KIND, queueId(name));
-    let outcome = await ref.ask(set);
+    let outcome = await askIdempotent(ref, set, this.#deps);
     if (outcome.kind === "missing") {
       const draft = draftOfQueue(updatedQueue(settings), this.#deps.clock.wallMs());
       const created = await this.#system.create({ ...draft, needsRoom: false });
       // Someone else was first: theirs is there to be set now.
-      if (created.kind === "exists") outcome = await ref.ask(set);
+      if (created.kind === "exists") outcome = await askIdempotent(ref, set, this.#deps);
       else outcome = { kind: "replied", reply: { kind: "set" }, snapshot: created.snapshot };
     }
     if (outcome.kind !== "replied") throw queueFault(outcome.kind);

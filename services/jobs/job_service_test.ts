@@ -389,9 +389,17 @@ Deno.test("setQueue() that was not answered is a fault, and nothing is told", as
   for (const [trouble, code] of Object.entries(codes)) {
     system.nextAskOutcomes.push(trouble as keyof typeof codes);
     const failed = (thrown: unknown) => thrown instanceof Fault && thrown.code === code;
-    await assert.rejects(service.setQueue(mail), failed);
+    const rejection = assert.rejects(service.setQueue(mail), failed);
+    system.nowMs += 10_000; // The time in which it asks again.
+    await rejection;
   }
   assert.equal(queues.isPaused("mail"), false);
+});
+
+Deno.test("setQueue() asks again while the queue has no owner", async () => {
+  const { service, system } = setup();
+  system.nextAskOutcomes.push("deadline", "busy");
+  assert.deepEqual(await service.setQueue(mail), mail);
 });
 
 Deno.test("queue() learns what another node has set", async () => {

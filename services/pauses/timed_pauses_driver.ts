@@ -28,6 +28,7 @@ import {
   type TimedTarget,
 } from "../../actors/timed_pause/state.ts";
 import type { CooldownRequest } from "../../dispatch/attempts_driver.ts";
+import { askIdempotent } from "../../runtime/actor/idempotent_ask_driver.ts";
 import { reportIfBug } from "../../runtime/caught_bug.ts";
 import {
   type Committed,
@@ -115,7 +116,7 @@ export class TimedPauses {
   async set(target: TimedTarget, forMs: number): Promise<void> {
     if (forMs === 0 && this.inForce.get(target) === undefined) return;
     const untilMs = forMs === 0 ? 0 : Math.ceil(this.#options.clock.wallMs() + forMs);
-    await (await this.#store({ ...target, untilMs })).everywhere();
+    await (await this.#store({ ...target, untilMs }, { insists: true })).everywhere();
   }
 
   /** Begins a job's cooldown (pause.TP3), as `AttemptsOptions.coolDown` says. */
@@ -203,20 +204,26 @@ export class TimedPauses {
   /** Gives up when the cooldown has ended, or another has replaced it. The session reports an unreachable store. */
   async #storeEventually(change: TimedChange): Promise<void> {
     do {
-      const published = await this.#store(change).catch(reportIfBug);
+      const published = await this.#store(change, { insists: false }).catch(reportIfBug);
       if (published !== undefined) return await published.everywhere();
       await delay(STORE_MS, { clock: this.#options.clock });
     } while (this.#unstored.get(keyOf(change))?.untilMs === change.untilMs);
   }
 
-  async #store(change: TimedChange): Promise<{ readonly everywhere: () => Promise<void> }> {
-    return this.stored.publish(KIND.read(await this.#commit(change)));
+  /** `insists`: it waits for the takeover of a dead node. A cooldown may be over by then. */
+  async #store(
+    change: TimedChange,
+    how: { insists: boolean },
+  ): Promise<{ readonly everywhere: () => Promise<void> }> {
+    return this.stored.publish(KIND.read(await this.#commit(change, how)));
   }
 
-  async #commit(change: TimedChange): Promise<Snapshot> {
+  async #commit(change: TimedChange, { insists }: { insists: boolean }): Promise<Snapshot> {
     const { clock, system } = this.#options;
     const [id, kind] = [idOf(change), TIMED_PAUSE_KIND];
-    const ask = () => system.ref<TimedPauseMessage, true>(kind, id).ask({ kind: "change", change });
+    const ref = system.ref<TimedPauseMessage, true>(kind, id);
+    const message = { kind: "change", change } as const;
+    const ask = () => insists ? askIdempotent(ref, message, { clock }) : ref.ask(message);
     let outcome = await ask();
     if (outcome.kind === "missing") {
       const nowMs = clock.wallMs();
@@ -233,8 +240,8 @@ export class TimedPauses {
       outcome = await ask();
     }
     if (outcome.kind === "replied") return outcome.snapshot;
-    const message = `the pause may not have been stored (${outcome.kind}): try again`;
-    throw new Fault("pause.set", "unavailable", { message });
+    const why = `the pause may not have been stored (${outcome.kind}): try again`;
+    throw new Fault("pause.set", "unavailable", { message: why });
   }
 }
 

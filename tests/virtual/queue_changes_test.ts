@@ -9,6 +9,19 @@ function slowSettings({ time }: VirtualCluster): Disposable {
   return heldCalls("queue/settings", () => new Promise<void>((send) => time.after(300, send)));
 }
 
+function slowLimiters({ store, time }: VirtualCluster, commitMs: number): { count: number } {
+  const commits = { count: 0 };
+  const apply = store.apply.bind(store);
+  store.apply = async (writes, ...rest) => {
+    if (JSON.stringify(writes).includes("limiter")) {
+      commits.count++;
+      await new Promise<void>((commit) => time.after(commitMs, commit));
+    }
+    return await apply(writes, ...rest);
+  };
+  return commits;
+}
+
 /** How long the request takes, ms. */
 async function timeOf(cluster: VirtualCluster, body: object): Promise<number> {
   const sinceMs = cluster.time.nowMs;
@@ -42,13 +55,7 @@ Deno.test("permits that nodes hold unused are given up before a lower limit is a
   await cluster.ask("PUT /queue/one", { concurrency: 30 });
   await cluster.submit(12, WORK);
   await cluster.pass(400);
-  const apply = cluster.store.apply.bind(cluster.store);
-  cluster.store.apply = async (writes, ...rest) => {
-    if (JSON.stringify(writes).includes("limiter")) {
-      await new Promise<void>((commit) => cluster.time.after(50, commit));
-    }
-    return await apply(writes, ...rest);
-  };
+  slowLimiters(cluster, 50);
   await cluster.ask("PUT /queue/one", { concurrency: 1 });
   const sinceMs = cluster.time.nowMs;
   await cluster.submit(12, WORK);
@@ -79,3 +86,66 @@ Deno.test("a node of the previous release is asked nothing new, and is given a m
   await cluster.pass(2_000);
   assert.equal(cluster.peakOf("a"), 1);
 });
+
+for (const size of [1, 3]) {
+  for (const isClaiming of [false, true]) {
+    Deno.test(`no start of a higher rate follows the answer to a lower one on ${size} nodes${isClaiming ? ", during a claim" : ""}`, async () => {
+      const cluster = await VirtualCluster.start(size);
+      await cluster.ask("PUT /queue/one", { rate: { limit: 50, per: "second" } });
+      await cluster.submit(300, { ...WORK, ms: 1 });
+      await cluster.pass(2_000);
+      if (isClaiming) {
+        const commits = slowLimiters(cluster, 50);
+        await cluster.time.runUntil(() => commits.count > 0);
+      }
+      await cluster.ask("PUT /queue/one", { rate: { limit: 1, per: "minute" } });
+      // Jobs that were admitted before the answer still have to store their starts.
+      const sinceMs = cluster.time.nowMs + 10;
+      await cluster.pass(3_000);
+      assert.equal(cluster.startsOf("a", sinceMs).length, 0);
+    });
+  }
+}
+
+for (
+  const [pause, resume] of [
+    [["PUT /queue/one", { paused: true }], ["PUT /queue/one", { paused: false }]],
+    [["POST /queues/pause", {}], ["POST /queues/resume", {}]],
+  ] as const
+) {
+  Deno.test(`${pause[0]} pauses at once beside a dead node`, async () => {
+    const cluster = await VirtualCluster.start(3);
+    await cluster.submit(900, WORK);
+    cluster.nodes[2]!.kill();
+    const sinceMs = cluster.time.nowMs + 50;
+    await cluster.ask(pause[0], pause[1]);
+    await cluster.pass(2_000);
+    assert.ok(cluster.startsOf("a").length < 900);
+    assert.equal(cluster.startsOf("a", sinceMs).length, 0);
+  });
+
+  Deno.test(`${resume[0]} ends a timed pause without waiting for a dead node's answer`, async () => {
+    const cluster = await VirtualCluster.start(3);
+    await cluster.ask(pause[0], { ...pause[1], for: "1h" });
+    await cluster.submit(30, WORK);
+    cluster.nodes[2]!.kill();
+    const sinceMs = cluster.time.nowMs;
+    await cluster.ask(resume[0], resume[1]);
+    // Its record may have to be taken over first.
+    assert.ok(cluster.startsOf("a")[0]!.fromMs - sinceMs < 4_000);
+  });
+}
+
+for (const body of [{ paused: true }, { paused: true, for: "1h" }]) {
+  Deno.test(`the pause ${JSON.stringify(body)} succeeds, whichever node has just died`, async () => {
+    for (const dead of [1, 2]) {
+      const cluster = await VirtualCluster.start(3);
+      await cluster.ask("PUT /queue/one", { concurrency: 4 });
+      cluster.nodes[dead]!.kill();
+      await cluster.ask("PUT /queue/one", body);
+      await cluster.submit(12, WORK);
+      await cluster.pass(2_000);
+      assert.deepEqual(cluster.worked, []);
+    }
+  });
+}

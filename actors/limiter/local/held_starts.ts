@@ -75,6 +75,10 @@ export class HeldStarts {
     this.#moreAtMs = -Infinity;
   }
 
+  hasRate({ limit, perMs, burst }: Rate): boolean {
+    return limit === this.rate.limit && perMs === this.rate.perMs && burst === this.rate.burst;
+  }
+
   /** True when it can be dropped: it has no starts, and no job will need one in a moment. */
   isIdle(nowMs: number): boolean {
     return this.#granted.length + this.#unused.length === 0 && !this.#inDemand(nowMs);
@@ -142,7 +146,7 @@ export class HeldStarts {
     return this.#isUnneeded(nowMs) ? nowMs : Infinity;
   }
 
-  /** This node's clock may be behind. */
+  /** This node's clock may be behind, or the starts are of an earlier rate. */
   suspend(): void {
     this.#giveUp(this.#granted.length);
   }

@@ -20,7 +20,7 @@
  * limiter.PB7. The only node of a cluster keeps the unused permits of a key that has come back soon after it was dropped.
  * Those of other keys would only enlarge the limiter's commits.
  * limiter.PB8. After a tenant's limits have changed, its permits are used again only when a claim with the new ones is
- * answered.
+ * answered. The same holds for the starts of a queue or a key whose rate has changed.
  * Not here: messages to limiters, and timers (permits_driver.ts).
  * @module
  */
@@ -166,6 +166,7 @@ export class LocalPermits {
       const { concurrency = null, rate = null } = limitsOf(gate.key, limits) ?? {};
       const same = (concurrency === null) === (gate.permits === null) &&
         (rate === null) === (gate.starts === null);
+      if (rate !== null && gate.starts?.hasRate(rate) === false) this.#outdateStarts(gate);
       if (rate !== null) gate.starts?.reset(rate);
       if (same && this.#lines.has(line)) this.#claimBy(gate, nowMs, nowMs);
       else this.#forget(gate);
@@ -344,7 +345,8 @@ export class LocalPermits {
       if (grant === undefined || this.#limits.get(gate.name) !== gate) continue;
       gate.permits?.granted(grant);
       gate.starts?.granted(grant, nowMs);
-      if (gate.isOutdated) this.#renew(gate, gate.own!, nowMs);
+      if (gate.isOutdated && gate.own) this.#renew(gate, gate.own, nowMs);
+      else if (gate.isOutdated) this.#outdateStarts(gate);
       if (this.#opens(gate, nowMs)) opened.push(gate.name);
       this.#check(gate, nowMs);
     }
@@ -433,10 +435,16 @@ export class LocalPermits {
       : gate.permits ?? new HeldPermits(FIRST_WISH.key, () => false);
     gate.starts = rate === null ? null : gate.starts ?? new HeldStarts(rate);
     gate.permits?.suspend();
-    gate.starts?.suspend();
+    this.#outdateStarts(gate);
     gate.starts?.reset(rate!);
-    gate.isOutdated = gate.isAsking;
     this.#claimBy(gate, nowMs, nowMs);
+  }
+
+  /** Gives up its starts, also those that the claim under way will bring (limiter.PB8). */
+  #outdateStarts(gate: LocalLimit): void {
+    gate.starts?.suspend();
+    gate.starts?.reset();
+    gate.isOutdated = gate.isAsking;
   }
 
   #lagOf(gate: LocalLimit | undefined): number {
