@@ -76,7 +76,6 @@ class Rig:
             "plain": lambda ctx, payload: self._functions[ctx.job_id](ctx, payload),
             "def": self._run_as_def,
             "async": self._run_as_async,
-            "echo": lambda _, payload: payload,
             "act": _act,
             "record": lambda _, payload: self.effects.do(["recorded", payload]),
         }
@@ -127,6 +126,8 @@ class TestNodeRig(Rig):
 
     def __init__(self) -> None:
         super().__init__()
+        # A real node has this one built in, and refuses a worker that declares it.
+        self.handlers.append(orrery.handler("echo", grace="1m")(lambda _, payload: payload))
         self.node = TestNode(handlers=self.handlers, middleware=[self.events], raise_failures=False)
         self.client = self.node.client
 
