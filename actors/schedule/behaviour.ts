@@ -33,7 +33,7 @@ import type {
   ScheduleReply,
 } from "./messages.ts";
 import type { ScheduleContext, TimetableOf } from "./context.ts";
-import { mayOverlap } from "./run/retries.ts";
+import { mayOverlap, retriesToRelease } from "./run/retries.ts";
 import { namedRun } from "./run/run.ts";
 import { NO_STREAK } from "./run/streak.ts";
 import { undeclaredOf } from "./problems.ts";
@@ -42,6 +42,7 @@ import {
   type ScheduleState,
   UNDECLARED_PAUSE_NOTE,
   WAITING_MAX,
+  type WaitingRetry,
 } from "./state.ts";
 import { type ScheduleStep, ScheduleTransition } from "./transition.ts";
 
@@ -108,7 +109,10 @@ function receive(
     case "retried": {
       const { retries = [] } = state;
       const { jobId, runId } = message;
-      if (retries.some((one) => one.jobId === jobId)) return turn.step();
+      const isSame = (one: WaitingRetry) => one.jobId === jobId;
+      // That release may be for an earlier retry, and its confirmation would take this one off the list.
+      if (retriesToRelease(state).some(isSame)) return refused(turn, "it is being released");
+      if (retries.some(isSame)) return turn.step();
       if (retries.length >= WAITING_MAX) return refused(turn, "too many retries wait");
       turn.set({ retries: [...retries, { jobId, runId }] });
       // Later ones find that it checks already.
@@ -140,7 +144,8 @@ function receive(
     case "pause":
     case "backfill":
       if (message.over === undefined && mustCheckFor(turn, message)) {
-        return { state, reply: { kind: "look-first", jobIds: state.open }, effects: [] };
+        const { nowMs } = scene.context;
+        return { state, reply: { kind: "look-first", jobIds: state.open, nowMs }, effects: [] };
       }
       turn.over(message.over ?? []);
       return commanded(turn, message, scene.context.nowMs);

@@ -244,3 +244,12 @@ Deno.test("a late answer about an earlier run doesn't make a schedule skip its n
   look(hosted);
   assert.deepEqual(hosted.decisions, ["1 fired", "2 fired", "3 fired"]);
 });
+
+Deno.test("a job that is retried again before its release is confirmed has to ask again (job.SO1)", () => {
+  const hosted = new HostedSchedule();
+  const retried = { kind: "retried", jobId: jobAt(0), runId: jobAt(0) } as const;
+  assert.equal(hosted.tell(retried)?.kind, "done");
+  assert.equal(hosted.tell(retried)?.kind, "refused");
+  hosted.tell({ kind: "released", jobIds: [jobAt(0)] });
+  assert.equal(hosted.tell(retried)?.kind, "done");
+});

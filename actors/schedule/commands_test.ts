@@ -158,7 +158,11 @@ Deno.test("a command that depends on the end of a run checks it first (schedule.
     hosted.wake();
     hosted.nowMs = at(2) + 10;
     const { commits } = hosted;
-    assert.deepEqual(hosted.tell(command), { kind: "look-first", jobIds: [jobAt(1)] });
+    assert.deepEqual(hosted.tell(command), {
+      kind: "look-first",
+      jobIds: [jobAt(1)],
+      nowMs: hosted.nowMs,
+    });
     assert.equal(hosted.commits, commits, "nothing happened yet");
     hosted.tell({ ...command, over: [jobAt(1)] });
     assert.deepEqual(hosted.decisions.slice(0, 2), ["1 fired", "2 fired"], command.kind);

@@ -23,7 +23,7 @@ export type ScheduleMessage =
   } & RunEnds)
   /** One of its jobs has ended. `leavesWork`: it may have left undos or children (schedule.H9). */
   | { readonly kind: "job-over"; readonly jobId: string; readonly leavesWork?: true }
-  /** A job of an ended run waits to run again. Refused if too many do. */
+  /** A job of an ended run waits to run again. Refused if it has to ask again later. */
   | ({ readonly kind: "retried" } & WaitingRetry)
   /** These jobs no longer wait: the answer to `release`. */
   | { readonly kind: "released"; readonly jobIds: readonly string[] }
@@ -70,7 +70,7 @@ export type ScheduleReply =
   | { readonly kind: "fired"; readonly jobIds: readonly string[]; readonly full?: boolean }
   | { readonly kind: "refused"; readonly why: string }
   /** Nothing happened yet: repeat the command with those of these jobs that have ended. */
-  | { readonly kind: "look-first"; readonly jobIds: readonly string[] };
+  | { readonly kind: "look-first"; readonly jobIds: readonly string[]; readonly nowMs: number };
 
 /** A schedule's effects. */
 export type ScheduleEffect =

@@ -19,7 +19,7 @@ import { endFor, hasStartedFor, isOverFor } from "../job/ownership.ts";
 import { scheduleAsMaker } from "./codec.ts";
 import { scheduleIdOf } from "./ids.ts";
 import type { ScheduleEffect, ScheduleMessage } from "./messages.ts";
-import { isRunOver, type ReadAll } from "./run/ends_driver.ts";
+import { isRunOver, type Look, type ReadAll } from "./run/ends_driver.ts";
 import { isFlowRun } from "./run/run.ts";
 
 export interface ScheduleDriverOptions {
@@ -129,8 +129,9 @@ export class ScheduleDriver {
       const jobIds = looks.flatMap((query) => query.jobIds);
       if (looks.some(({ quotas }) => quotas)) await this.options.refreshQuotas();
       const snapshots = jobIds.length === 0 ? [] : [...await read(jobIds)];
+      const look = { readAll: read, nowMs: this.options.clock.wallMs() };
       answers = await Promise.all(
-        looks.map((query) => answerTo(query, snapshots.splice(0, query.jobIds.length), read)),
+        looks.map((query) => answerTo(query, snapshots.splice(0, query.jobIds.length), look)),
       );
     } catch (error) {
       reportIfBug(error);
@@ -144,18 +145,18 @@ export class ScheduleDriver {
 async function answerTo(
   { schedule, jobIds }: JobsQuery,
   runs: readonly (Snapshot | undefined)[],
-  read: ReadAll,
+  look: Look,
 ): Promise<ScheduleMessage> {
   const whose = scheduleAsMaker(schedule);
   const idsOf = (is: (run: Snapshot | undefined, at: number) => boolean | undefined) =>
     jobIds.filter((_, at) => is(runs[at], at));
-  const areOver = await Promise.all(runs.map((run) => isRunOver(run, whose, read)));
+  const areOver = await Promise.all(runs.map((run) => isRunOver(run, whose, look)));
   const started = idsOf((run, at) => !areOver[at] && hasStartedFor(run, whose));
   const windingDown = idsOf((run, at) => !areOver[at] && isOverFor(run, whose));
   return {
     kind: "looked",
     asked: jobIds,
-    over: idsOf((run) => isOverFor(run, whose)), // (schedule.D6)
+    over: idsOf((run, at) => areOver[at] || isOverFor(run, whose)), // (schedule.D6)
     failed: idsOf((run) => endFor(run, whose) === "failed"),
     completed: idsOf((run) => endFor(run, whose) === "completed"),
     ...(started.length > 0 && { started }),

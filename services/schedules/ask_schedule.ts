@@ -27,7 +27,7 @@ export async function askSchedule(
   const first = await ref.ask(command, { needsRoom });
   if (first.kind !== "replied") return first;
   if (first.reply.kind !== "look-first") return { ...first, reply: first.reply };
-  const over = await runsOver(system, first.snapshot, first.reply.jobIds);
+  const over = await runsOver(system, first.snapshot, first.reply);
   const second = await ref.ask({ ...command, over }, { needsRoom });
   if (second.kind !== "replied") return second;
   invariant(second.reply.kind !== "look-first", `${id} was told, and asks again`);
@@ -38,13 +38,13 @@ export async function askSchedule(
 async function runsOver(
   system: Pick<ActorSystem, "readAll">,
   schedule: Snapshot,
-  runIds: readonly string[],
+  { jobIds: runIds, nowMs }: ScheduleReply & { kind: "look-first" },
 ): Promise<string[]> {
   const runs = runIds.length === 0 ? [] : await system.readAll(runIds.map(actorId));
   const whose = scheduleAsMaker(schedule);
   const startSuffices = decodeSchedule(schedule).spec.overlap === "skip-unstarted";
   const areOver = await Promise.all(
-    runs.map((run) => isRunOver(run, whose, (ids) => system.readAll(ids))),
+    runs.map((run) => isRunOver(run, whose, { readAll: (ids) => system.readAll(ids), nowMs })),
   );
   return runIds.filter((_, at) => areOver[at] || startSuffices && hasStartedFor(runs[at], whose));
 }

@@ -105,8 +105,9 @@ export class ScheduleMonitor {
     if (blocked.length === 0) return;
     const readAll: ReadAll = (ids) => this.deps.system.readAll(ids);
     const runs = await readAll(blocked.map(({ jobId }) => actorId(jobId)));
+    const look = { readAll, nowMs: this.deps.clock.wallMs() };
     await Promise.all(blocked.map(async ({ snapshot, jobId }, at) => {
-      if (!await isRunOver(runs[at], scheduleAsMaker(snapshot), readAll)) return;
+      if (!await isRunOver(runs[at], scheduleAsMaker(snapshot), look)) return;
       await this.#tell(snapshot, { kind: "job-over", jobId });
     }));
   }

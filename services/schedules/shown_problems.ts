@@ -70,12 +70,13 @@ async function shown(record: ScheduleRecord, deps: Deps): Promise<ScheduleRecord
 /** Its oldest run that has not ended. */
 async function findBlocker(
   { id, schedule: { open, spec } }: ScheduleRecord,
-  { system, jobs }: Deps,
+  { system, jobs, clock }: Deps,
 ): Promise<Blocker | undefined> {
   const whose = makerOf(scheduleActorId(id), spec);
   const readAll: ReadAll = (ids) => system.readAll(ids);
   const runs = await readAll(open.map(actorId));
-  const areOver = await Promise.all(runs.map((one) => isRunOver(one, whose, readAll)));
+  const look = { readAll, nowMs: clock.wallMs() };
+  const areOver = await Promise.all(runs.map((one) => isRunOver(one, whose, look)));
   const run = runs[areOver.indexOf(false)];
   if (run === undefined) return undefined;
   if (isOverFor(run, whose)) {

@@ -1,6 +1,8 @@
 /** A schedule's run that is retried keeps the schedule's `overlap`. */
 import assert from "node:assert/strict";
 import { defineJob } from "../../mod.ts";
+import { actorId } from "../../runtime/ids.ts";
+import { FEATURES } from "../../services/versions/features.ts";
 import { virtualNode } from "../support/virtual_node.ts";
 
 const JOB = { job: { name: "slow" } };
@@ -153,6 +155,51 @@ Deno.test("a retry that is not due yet holds up no fire", async () => {
   await ask(`POST ${pathOf(idOf(1))}/run`, {});
   await until("05:30");
   assert.deepEqual([begun, (await get(idOf(1))).state], [[1, 2, 3, 4, 1], "completed"]);
+});
+
+Deno.test("nor does one of the latest run, whose end the schedule has not seen yet", async () => {
+  const { ask, begun, until } = await setup(JOB);
+  await until("01:50");
+  await ask("POST /jobs/retry", { ...FAILED, spread: "1d" });
+  await until("03:50");
+  assert.deepEqual(begun, [1, 2, 3]);
+});
+
+Deno.test("nor one beside a job of the same flow that is retried at once", async () => {
+  const jobs = [{ key: "a", ...JOB }, { key: "b", job: { name: "other" } }];
+  const { ask, begun, failing, until } = await setup({ flow: { jobs, onFailure: "ignore" } });
+  failing.add("other");
+  await until("01:50");
+  failing.clear();
+  await until("02:10");
+  await ask("POST /jobs/retry", { ...FAILED, name: "other", spread: "1d" });
+  await ask(`POST ${pathOf(`${idOf(1)}/a`)}/retry`, {});
+  await until("05:50");
+  assert.deepEqual(begun, [1, 2, 1, 4, 5]);
+});
+
+Deno.test("a retry that waits prevents a rollback, until it starts", async () => {
+  const { ask, until, world } = await setup(JOB);
+  const preventsRollback = async () =>
+    FEATURES.retriedRuns.stored.preventsRollback((await world.system.read(actorId(idOf(1))))!);
+  await until("02:10");
+  await ask(`POST ${pathOf(idOf(1))}/retry`, {});
+  await until("02:15");
+  assert.equal(await preventsRollback(), true);
+  await until("02:55");
+  assert.equal(await preventsRollback(), false);
+});
+
+Deno.test("a retry goes on behind one that was purged, and after a change of the schedule", async () => {
+  const { ask, get, until } = await setup(JOB, { failures: 2 });
+  await until("03:05");
+  for (const minute of [1, 2]) await ask(`POST ${pathOf(idOf(minute))}/retry`, {});
+  await until("03:15");
+  await ask(`DELETE ${pathOf(idOf(1))}`);
+  await ask("POST /jobs/purge", { scheduleId: "sync", state: "cancelled" });
+  await ask("PUT /schedule/sync", { cron: "0 0 * * *", ...FLOW });
+  await until("05:00");
+  assert.equal((await get(idOf(2))).state, "completed");
 });
 
 Deno.test("with allow, a retry starts at once", async () => {

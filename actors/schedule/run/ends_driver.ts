@@ -19,39 +19,49 @@ import { causesOf } from "../../job/waits/failed_calls.ts";
 import { attachedChildrenOf } from "../../job/waits/outbox.ts";
 import { isWindingDown } from "../../job/waits/winding_down.ts";
 
+/** A retry that is due within this time may be released before the look is answered, ms. */
+const NEAR_MS = 5_000;
+
 /** The committed snapshots of up to `LOAD_IDS_MAX` actors. */
 export type ReadAll = (ids: readonly ActorId[]) => Promise<readonly (Snapshot | undefined)[]>;
+
+/** What a look at a run needs. */
+export interface Look {
+  readonly readAll: ReadAll;
+  readonly nowMs: number;
+}
 
 /** (schedule.H9) Reads nothing for a job that has left no children. Rejects with `Fault`. */
 export async function isRunOver(
   run: Snapshot | undefined,
   whose: OnBehalfOf,
-  readAll: ReadAll,
+  look: Look,
 ): Promise<boolean> {
-  if (!isOverFor(run, whose)) return false;
-  if (run?.kind === FLOW_KIND) return await areJobsOver(run, readAll);
+  if (run?.kind === FLOW_KIND) return isOverFor(run, whose) && await areJobsOver(run, look);
   const job = ownJob(run, whose);
-  return job === undefined || await isJobOver(job, readAll);
+  return job === undefined || await isJobOver(job, look);
 }
 
-async function isJobOver(job: JobState, readAll: ReadAll): Promise<boolean> {
-  if (job.finishedAtMs === null || isWindingDown(job)) return false;
+/** A retry for later doesn't count, because it has its run opened again when it is due (job.SO1). */
+async function isJobOver(job: JobState, look: Look): Promise<boolean> {
+  const isForLater = isBlockedBy(job, "schedule") && job.runAtMs > look.nowMs + NEAR_MS;
+  if (job.finishedAtMs === null ? !isForLater : isWindingDown(job)) return false;
   // A child that it has failed for may have been retried without it.
   const causes = causesOf(job).flatMap(({ child }) => child ?? []);
-  for await (const child of readJobs([...attachedChildrenOf(job.waits), ...causes], {}, readAll)) {
-    if (!await isJobOver(child, readAll)) return false;
+  for await (const child of readJobs([...attachedChildrenOf(job.waits), ...causes], {}, look)) {
+    if (!await isJobOver(child, look)) return false;
   }
   return true;
 }
 
 /** Jobs that wait for their parents don't count after a failure, because they may wait for ever. */
-async function areJobsOver(flow: Snapshot, readAll: ReadAll): Promise<boolean> {
+async function areJobsOver(flow: Snapshot, look: Look): Promise<boolean> {
   const nodes = ifReadable(() => decodeFlow(flow))?.spec.nodes ?? [];
   const ids = nodes.map(({ key }) => flowJobId(flowIdOf(flow.id), key));
   let [hasFollowers, hasFailures] = [false, false];
-  for await (const job of readJobs(ids, flowAsMaker(flow), readAll)) {
+  for await (const job of readJobs(ids, flowAsMaker(flow), look)) {
     if (isBlockedBy(job, "parents")) hasFollowers = true;
-    else if (!await isJobOver(job, readAll)) return false;
+    else if (!await isJobOver(job, look)) return false;
     else if (job.state !== "completed") hasFailures = true;
   }
   return hasFailures || !hasFollowers;
@@ -60,7 +70,7 @@ async function areJobsOver(flow: Snapshot, readAll: ReadAll): Promise<boolean> {
 async function* readJobs(
   ids: readonly ActorId[],
   whose: OnBehalfOf,
-  readAll: ReadAll,
+  { readAll }: Look,
 ): AsyncGenerator<JobState> {
   for (let from = 0; from < ids.length; from += LOAD_IDS_MAX) {
     const stored = await readAll(ids.slice(from, from + LOAD_IDS_MAX));

@@ -15,7 +15,7 @@ import { scheduleActorId, scheduleOfRun } from "../ids.ts";
 import type { ScheduleMessage, ScheduleReply } from "../messages.ts";
 import { letsRetriesPass, runOfJob } from "./retries.ts";
 
-/** When a job asks again whose schedule's list is full, ms. */
+/** When a job asks again that its schedule has refused, ms. */
 const ASK_AGAIN_MS = 60_000;
 
 type System = Pick<ActorSystem, "read" | "ref" | "create">;
