@@ -126,11 +126,12 @@ export function readHistory(
     const { number } = line.wait;
     if (number > summary.ended) open.delete(outcome.id);
     // A retry has opened this wait again, or discarded it: the outcome only keeps its place.
-    ended.push(
-      open.has(outcome.id) || dropped.has(outcome.id)
-        ? { id: "", position }
-        : Object.assign(outcome, { position }),
-    );
+    if (open.has(outcome.id) || dropped.has(outcome.id)) return ended.push({ id: "", position });
+    // A corrected result takes the place of the wrong one, so the call still wins the race that it has won.
+    const wrong = isAgain(line.wait) ? ended.findLastIndex(({ id }) => id === outcome.id) : -1;
+    if (wrong < 0 || ended[wrong]!.error) return ended.push(Object.assign(outcome, { position }));
+    ended[wrong] = Object.assign(outcome, { position: ended[wrong]!.position });
+    ended.push({ id: "", position });
   });
   const emptyBelow = positionAfter(summary.seenWithoutEmpty);
   const waits = {
@@ -146,6 +147,11 @@ export function readHistory(
     ...(summary.lost && { lost: summary.lost }),
   };
   return { steps, waits };
+}
+
+/** Tells whether this is a call's result that follows an earlier outcome. */
+function isAgain({ kind, againMs, error }: EndedWait): boolean {
+  return kind === "call" && againMs !== undefined && error === undefined;
 }
 
 /** Steps from before the recorded order don't tell which status they have set, so a retry could set it back. */

@@ -6,8 +6,8 @@ import { fatal } from "../support/workflow_node.ts";
 
 type Rest = (ctx: HandlerContext, receipt: { id?: string }) => unknown;
 
-/** `order` books, calls `charge`, which is held, and does `rest` with its result. */
-async function shop(rest: Rest) {
+/** `order` books, calls `charge`, which is held, and does `rest` with its result, or that of a faster `rival`. */
+async function shop(rest: Rest, rival?: (ctx: HandlerContext) => Promise<unknown>) {
   const done: unknown[] = [];
   const node = createTestNode({
     handlers: [
@@ -16,6 +16,7 @@ async function shop(rest: Rest) {
         retry: { attempts: 1, exhausted: "hold" },
         run: () => Promise.reject(new Error(`no answer ${done.push("charge")}`)),
       },
+      { name: "cash", run: (ctx: HandlerContext) => ctx.sleep("150m").then(() => ({ id: "c-1" })) },
       { name: "void", run: () => void done.push("void") },
       { name: "refund", run: (_: HandlerContext, receipt: unknown) => void done.push(receipt) },
       {
@@ -23,7 +24,8 @@ async function shop(rest: Rest) {
         retry: { attempts: 2, notOn: ["RangeError"] },
         async run(ctx: HandlerContext) {
           await ctx.step("book", () => 1, { undo: "void" });
-          return await rest(ctx, await ctx.call("charge", null, { undo: "refund" }) as never);
+          const call = ctx.call("charge", null, { undo: "refund" });
+          return await rest(ctx, await (rival ? Promise.race([call, rival(ctx)]) : call) as never);
         },
       },
     ] as JobDefinition<never>[],
@@ -95,4 +97,12 @@ Deno.test("a job that has gone on with a given result keeps it, and fails as usu
 Deno.test("an error that notOn lists fails a job also at a given result", async () => {
   const { give } = await shop(() => Promise.reject(new RangeError("declined")));
   assert.equal(await give({ declined: true }), "failed");
+});
+
+Deno.test("a call that has won a race still wins it with the corrected result", async () => {
+  const { order, give, pass } = await shop(READERS["in a step"]!, (ctx) => ctx.call("cash", null));
+  assert.equal(await give("r-81"), "held");
+  await pass();
+  assert.equal(await give({ id: "r-81" }), "completed");
+  assert.equal((await order.get()).result, "R-81");
 });

@@ -35,7 +35,7 @@ export interface OpenWait extends WaitKey {
   /** It is the backoff of a step that has thrown this. */
   readonly failure?: ErrorReport | undefined;
   readonly sinceMs: number;
-  /** It had failed, and a retry or repair has opened it again at this time. Only the timeline reads it. */
+  /** It had ended, and a retry, a repair or a corrected result has opened it again at this time. */
   readonly againMs?: number | undefined;
   /** As in `CallOrder`. */
   readonly after?: string | undefined;
