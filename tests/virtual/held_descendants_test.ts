@@ -201,6 +201,18 @@ for (const way of ["complete", "retry", "cancel"] as const) {
   });
 }
 
+Deno.test("a cancellation's preview doesn't count a held job, and a deletion names it as the obstacle", async () => {
+  const { state, client, run, pass } = shop((ctx) => ctx.call("pay", null), { pay: charge });
+  state.hasStock = true;
+  const order = await run("order");
+  const { preview } = await client.matching({ name: "order", dryRun: true }).apply("cancel");
+  assert.equal(preview?.children, 1);
+  await order.cancel();
+  await pass();
+  const { refusals } = await client.matching({ name: "order" }).apply("purge");
+  assert.match(refusals![0]!.reason, /if one is held, first retry/);
+});
+
 Deno.test("a held job stays when its parent is cancelled and deleted", async () => {
   const { run, pass, held } = shop(() => {}, { pay: (ctx) => ctx.call("charge", null) });
   await (await run("pay", { retention: { failed: "0s" } })).cancel();

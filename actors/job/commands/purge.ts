@@ -11,6 +11,7 @@
 import type { ReducerContext } from "../../../runtime/actor/behaviour.ts";
 import { withoutParent } from "../../flow/parents.ts";
 import { newJob } from "../codec.ts";
+import { whyUndosWait } from "../failure/hold.ts";
 import { journalsOf } from "../journals.ts";
 import { withBody } from "./respec.ts";
 import { SPEC_DEFAULTS } from "../spec.ts";
@@ -36,7 +37,10 @@ export function purge(job: JobState, nowMs = Infinity): JobStep {
   if (isPassingOn(job)) return refused(job, PASSING_ON); // (waits.KS2)
   if (keepsSignals(job)) return refused(job, `it ${KEEPS_SIGNALS}`);
   if (isUndoing(job)) {
-    return refused(job, "its steps are being undone: delete it when that has ended");
+    return refused(
+      job,
+      whyUndosWait(job) ?? "its steps are being undone: delete it when that has ended",
+    );
   }
   if (isWindingDown(job)) { // (waits.WD1)
     return refused(job, "a key waits for its children to stop: delete it when they have");

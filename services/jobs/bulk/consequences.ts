@@ -3,6 +3,7 @@
  * @module
  */
 import { withoutKey } from "../../../actors/job/attempt/keys.ts";
+import { deferredEndOf, isExhausted } from "../../../actors/job/failure/hold.ts";
 import { ownJob } from "../../../actors/job/ownership.ts";
 import type { JobState } from "../../../actors/job/state.ts";
 import { isChildId } from "../../../actors/job/submitting/child_ids.ts";
@@ -54,6 +55,7 @@ export class Consequences {
       const child = this.#unfinished(stored);
       // A chosen job is counted when the request comes to it.
       if (child === undefined || isChosen(stored, child, this.request)) continue;
+      if (isExhausted(child) && deferredEndOf(child) === undefined) continue; // (job.DE1)
       this.#children++;
       await this.#addBelow(child);
     }
