@@ -55,7 +55,7 @@ export const FEATURES = {
   handledChildren: { title: "failed children that are left out of the inbox and of alerts" },
   completion: { title: "completing a job by hand" },
   exhausted: {
-    title: "jobs with their own retry.exhausted, or that are held by their handler's",
+    title: "jobs with their own retry.exhausted, or that are held instead of failing",
     stored: {
       kind: JOB_KIND,
       preventsRollback(snapshot) {

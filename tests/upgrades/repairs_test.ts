@@ -75,7 +75,7 @@ Deno.test("a held job waits through a rollback that the doctor has warned of", {
   const order = await client.submit("order", null);
   const { id } = await client.submit("card", "alone");
   await pass("1m");
-  assert.match(`${await obstaclesIn(store)}`, new RegExp(`held by their handler's.*${id}`));
+  assert.match(`${await obstaclesIn(store)}`, new RegExp(`held instead of failing.*${id}`));
 
   await start("old", shop().handlers);
   await pass("1d");

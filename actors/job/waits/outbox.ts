@@ -2,8 +2,8 @@
  * The outbox between parents and children: what a job's end, or its retry by a user, means for the others.
  *
  * Invariants: waits.W10. Every end of a child is told to its parent. waits.W11. A parent's end, however it ends, cancels
- * its unfinished children unless they are detached. waits.W12. A retry of the parent retries those, and if a child's
- * error failed it, the children that failed along with that one. Each keeps its time if it has not started. A child
+ * its unfinished children unless they are detached or held (job.DE1). waits.W12. A retry of the parent retries those, and
+ * if a child's error failed it, the children that failed along with that one. Each keeps its time if it has not started. A child
  * that has completed meanwhile, or is detached and was cancelled, stays as it is, and the parent gets that outcome.
  * A parent that continues as new counts as ended for its children. Those of its next run have other ids.
  * So does one that is rerun from a step, for the children after that step. If it had completed, it has taken no news
