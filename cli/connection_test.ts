@@ -10,7 +10,7 @@ async function run(args: string[], atA: (path: string) => Response) {
     const { hostname, pathname } = new URL(new Request(input, init).url);
     if (pathname !== "/readyz") asked.push(hostname);
     await undefined;
-    return hostname === "a" ? atA(pathname) : Response.json({});
+    return hostname === "a" ? atA(pathname) : Response.json({ id: "b" });
   };
   const { world, complaints } = fakeWorld({ fetch: answer });
   const code = await execute([...args, "--json", "--url", "a:1,b:2"], world, { version: "1" });

@@ -134,12 +134,14 @@ export class Client {
     return this.send<BulkView>("/jobs", { json: jobs });
   }
 
-  /** `POST /jobs`, repeated until all of them exist: a shard that is moving refuses its jobs. */
+  /** `POST /jobs`, repeated until all of them exist: a shard that is moving refuses its jobs, or answers late. */
   async submitAll(jobs: readonly { readonly id: string }[]): Promise<void> {
     await eventually(async () => {
-      const { body } = await untilAvailable(() => this.bulk(jobs));
-      const refused = body.errors.filter(({ status }) => status !== 409);
-      if (refused.some(({ status }) => status !== 503)) throw new Error(JSON.stringify(refused));
+      const { status, body } = await this.bulk(jobs);
+      const refused = (body.errors ?? [{ ...body, status }]).filter(({ status }) => status !== 409);
+      if (refused.some(({ status }) => status !== 503 && status !== 504)) {
+        throw new Error(JSON.stringify(refused));
+      }
       return refused.length === 0 || undefined;
     }, { what: `${jobs.length} accepted jobs` });
   }

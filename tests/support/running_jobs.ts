@@ -28,7 +28,9 @@ export class RunningJobs {
   ): Promise<RunningJobs> {
     const [{ client }] = nodes as [RigNode];
     const job = { name: "ledger", queue, payload: { until: queue } };
-    assert.equal((await client.bulk(Array(JOBS).fill(job))).body.accepted, JOBS);
+    await client.submitAll(
+      Array.from({ length: JOBS }, (_, at) => ({ ...job, id: `${queue}-${at}` })),
+    );
     const jobs = new RunningJobs(client, workspace, queue);
     await jobs.#count("started", ({ running = 0 }) => running);
     return jobs;

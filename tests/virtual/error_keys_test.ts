@@ -15,7 +15,7 @@ const down: Link = () => Promise.reject(new TypeError("ECONNREFUSED"));
 const busy: Link = () => Promise.resolve(Response.json({ status: 503 }, { status: 503 }));
 
 /** The clients' clock. It goes on from test to test, as the ids of a process do. */
-let clientsMs = Date.now();
+let clientsMs = 0;
 
 async function scene(name: string) {
   const runs: unknown[] = [];
@@ -28,6 +28,7 @@ async function scene(name: string) {
     }),
   ]);
   const { now } = Date;
+  clientsMs = Math.max(clientsMs, now());
   const clock = { behindMs: 0 };
   Date.now = () => clientsMs - clock.behindMs;
   const over = (link: Link) =>

@@ -20,8 +20,12 @@ function broken(): never {
   throw new Error("broken");
 }
 
-async function jobOf(run: Run, options: Partial<JobDefinition<never>> = {}) {
-  const node = commandNode({ main: { run, ...options } });
+async function jobOf(
+  run: Run,
+  options: Partial<JobDefinition<never>> = {},
+  parts: { patienceMs?: number } = {},
+) {
+  const node = commandNode({ main: { run, ...options } }, {}, parts);
   const job = await node.client.submit("main", null);
   await node.pass("1h");
   return { ...node, handle: job, job: await job.get() };
@@ -90,16 +94,20 @@ Deno.test("a step that throws at once keeps no other branch's failed step from i
 Deno.test("inside a step with its own retry, isLastAttempt tells of the step's last try", async () => {
   for (const [attempts, base] of [[1, "1s"], [3, "1s"], [3, "1m"]] as const) {
     const seen: string[] = [];
-    await jobOf(async (ctx) => {
-      const look = (where: string) => void seen.push(`${where} ${ctx.isLastAttempt}`);
-      await ctx.step("plain", () => look("plain"));
-      await ctx.step("retried", async () => {
-        look("try");
-        if (!ctx.isLastAttempt) broken();
-        await ctx.step("inner", () => look("inner"));
-      }, { retry: { attempts: 2, base } });
-      look("after");
-    }, { retry: { attempts } });
+    await jobOf(
+      async (ctx) => {
+        const look = (where: string) => void seen.push(`${where} ${ctx.isLastAttempt}`);
+        await ctx.step("plain", () => look("plain"));
+        await ctx.step("retried", async () => {
+          look("try");
+          if (!ctx.isLastAttempt) broken();
+          await ctx.step("inner", () => look("inner"));
+        }, { retry: { attempts: 2, base } });
+        look("after");
+      },
+      { retry: { attempts } },
+      { patienceMs: 10 },
+    );
     const ofJob = attempts === 1;
     assert.deepEqual(seen, [
       `plain ${ofJob}`,
