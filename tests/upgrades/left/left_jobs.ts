@@ -55,7 +55,9 @@ export class LeftJobs {
     }
     for (const { id } of this.#jobs) {
       const job = await untilEndedOrHeld(this.client, id);
-      if (isHeld(job)) assert.match(job.error!.message, /docs\/upgrades\.md#|in a step/, id);
+      if (isHeld(job)) {
+        assert.match(job.error!.message, /docs\/upgrades\.md#|#stored-errors|in a step/, id);
+      }
     }
     await this.#assertEnded(workspace, []);
     await this.#finish("accept");
