@@ -24,6 +24,11 @@ export const CORE_FILES: Readonly<Record<string, readonly string[]>> = {
   "a full disk": ["tests/faults/node_disk_test.ts"],
   "a sick node": ["tests/cluster/slow_node_test.ts"],
   "whole nodes in the simulator": ["tests/faults/sim_streams_test.ts"],
+  "unit tests that compute for long": [
+    "tests/faults/flow_properties_test.ts",
+    "tests/faults/half_broken_links_test.ts",
+    "tests/faults/request_memory_test.ts",
+  ],
   "every store's contract": [
     "tests/node/store_sqlite_test.ts",
     "tests/cluster/store_redis_test.ts",

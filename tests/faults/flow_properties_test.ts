@@ -1,9 +1,9 @@
 /** Random flows with random faults, compared with a model without messages. */
 import assert from "node:assert/strict";
 import { fc } from "../../runtime/testing/fast_check.ts";
-import { flowJobId } from "./ids.ts";
-import { caseOf, expected, type Pick, walk } from "./testing/model.ts";
-import { type Ending, FLOW, FlowWorld } from "./testing/world.ts";
+import { flowJobId } from "../../actors/flow/ids.ts";
+import { caseOf, expected, type Pick, walk } from "../../actors/flow/testing/model.ts";
+import { type Ending, FLOW, FlowWorld } from "../../actors/flow/testing/world.ts";
 
 /** Faults of one run: afterwards there are none, so that every flow ends. */
 const TROUBLES_MAX = 12;

@@ -6,8 +6,14 @@ import { ANONYMOUS_FULL_ACCESS } from "../../services/access/permissions.ts";
 import { hashOfKey, KeyRing } from "../../services/keys/key_ring.ts";
 import { RateLimiter } from "../../services/rates/rate_limiter_driver.ts";
 import type { RequestRate } from "../../services/rates/token_bucket.ts";
-import { GATEWAY_LIMITS, JOB_STREAMS_MAX, MEMORY_WAIT_MS } from "../limits.ts";
-import { flushPromises, newRequest, read, setup, type TestRequest } from "../testing/setup.ts";
+import { GATEWAY_LIMITS, JOB_STREAMS_MAX, MEMORY_WAIT_MS } from "../../gateway/limits.ts";
+import {
+  flushPromises,
+  newRequest,
+  read,
+  setup,
+  type TestRequest,
+} from "../../gateway/testing/setup.ts";
 
 const LARGE = { name: "mail", payload: "x".repeat(250_000) };
 

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
-import { TestCluster, type TestClusterNode } from "../cluster/testing/test_cluster.ts";
-import { LARGE_ACTOR_CHARS } from "../limits.ts";
-import type { FaultPlan } from "../store/faulty_store.ts";
-import type { StoreOp } from "../store/wrapped_driver.ts";
-import { counterDraft } from "../testing/counter.ts";
-import type { MessageInFlight } from "../transport/memory.ts";
-import { inOrder, resendMs, smallOnly } from "../transport/testing/bad_links.ts";
-import { explain } from "./explanation.ts";
+import { TestCluster, type TestClusterNode } from "../../runtime/cluster/testing/test_cluster.ts";
+import { LARGE_ACTOR_CHARS } from "../../runtime/limits.ts";
+import type { FaultPlan } from "../../runtime/store/faulty_store.ts";
+import type { StoreOp } from "../../runtime/store/wrapped_driver.ts";
+import { counterDraft } from "../../runtime/testing/counter.ts";
+import type { MessageInFlight } from "../../runtime/transport/memory.ts";
+import { inOrder, resendMs, smallOnly } from "../../runtime/transport/testing/bad_links.ts";
+import { explain } from "../../runtime/roster/explanation.ts";
 
 const LONG = Deno.env.get("ORRERY_TESTS") === "long";
 const ALL = ["a1", "b1", "c1"];
