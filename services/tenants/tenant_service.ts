@@ -30,6 +30,7 @@ import {
   type TenantSettingsChange,
 } from "../../actors/tenant/limits.ts";
 import type { AskOutcome } from "../../runtime/actor/behaviour.ts";
+import { askIdempotent } from "../../runtime/actor/idempotent_ask_driver.ts";
 import type { Clock } from "../../runtime/clock.ts";
 import { Fault } from "../../runtime/fault.ts";
 import type { Snapshot } from "../../runtime/snapshot.ts";
@@ -90,7 +91,7 @@ export interface TenantChange {
 }
 
 export interface TenantServiceDeps {
-  readonly clock: Pick<Clock, "wallMs">;
+  readonly clock: Clock;
   readonly system: Pick<ActorSystem, "create" | "ref" | "read" | "find" | "repair">;
   readonly queues: Pick<QueueSettingsCache, "stored" | "settings" | "all">;
   readonly configured: RunLimits;
@@ -223,7 +224,7 @@ export class TenantService {
     if (await system.read(draft.id) === undefined) {
       if (!isSet(limits) || (await system.create(draft)).kind === "created") return limits;
     }
-    const outcome = await ref.ask({ kind: "change", changes });
+    const outcome = await askIdempotent(ref, { kind: "change", changes }, { clock });
     if (outcome.kind === "missing") return await this.#store(tenant, changes);
     const isUnreadable = outcome.kind === "crashed" && outcome.unreadable !== undefined;
     if (isUnreadable && typeof await system.repair(draft.id, draft) !== "string") return limits;
@@ -266,7 +267,11 @@ export class TenantService {
   ): Promise<{ readonly everywhere: Promise<void> }> {
     const { system, clock, queues } = this.deps;
     const ref = system.ref<TenantsMessage, QueueReply>(QUEUE_KIND, queueId(pattern));
-    const outcome = await ref.ask({ kind: "tenants", change });
+    const message = { kind: "tenants", change } as const;
+    // A late copy of `begin-check` would bring back a check that a write has voided.
+    const outcome = change.kind === "begin-check"
+      ? await ref.ask(message)
+      : await askIdempotent(ref, message, { clock });
     if (outcome.kind === "missing") {
       const tenants = changedTenantSettings(undefined, change);
       const settings = { ...defaultQueueSettings(pattern), ...(tenants && { tenants }) };

@@ -102,6 +102,20 @@ Deno.test("a node that hears of no change keeps the lower limit once the request
   assert.deepEqual([lost.count > 0, cluster.peakOf("a", sinceMs)], [true, 1]);
 });
 
+for (const path of ["/tenant/a", "/tenants"]) {
+  Deno.test(`PUT ${path} succeeds, whichever node has just died`, async () => {
+    for (const dead of [1, 2]) {
+      const cluster = await VirtualCluster.start(3);
+      await cluster.ask(`PUT ${path}`, { concurrency: 9 });
+      cluster.nodes[dead]!.kill();
+      await cluster.ask(`PUT ${path}`, { concurrency: 1 });
+      await backlog(cluster, "a", { count: 3 });
+      await cluster.pass(10_000);
+      assert.equal(cluster.peakOf("a"), 1);
+    }
+  });
+}
+
 test("attempts on workers still count when their node has been killed", async (cluster) => {
   cluster.startWorker();
   cluster.startWorker();
