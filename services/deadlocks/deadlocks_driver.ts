@@ -15,6 +15,7 @@ import { laneOf } from "../../actors/job/codec.ts";
 import { hasList } from "../../actors/job/collect/list.ts";
 import { ownJob } from "../../actors/job/ownership.ts";
 import type { JobState } from "../../actors/job/state.ts";
+import { readJobsInTheWay } from "../../actors/schedule/run/retries_driver.ts";
 import { isTenantLane } from "../../actors/tenant/lanes.ts";
 import type { Dispatcher } from "../../dispatch/dispatcher_driver.ts";
 import type { Slots } from "../../dispatch/slots.ts";
@@ -162,6 +163,7 @@ export class Deadlocks {
         return holder === undefined ? undefined : actorId(holder);
       },
       parentsOf: (job) => this.#parentsOf(job),
+      otherRunsOf: (job) => readJobsInTheWay(system, job.awaitsSchedule!),
     };
   }
 
@@ -252,7 +254,8 @@ const USE_CALL = "Use ctx.call (in Go, orrery.Call), which frees the job's slot 
 const HEIRS_ADVICE = "Or keep the awaited job from inheriting the key: in Python, submit it with " +
   ".options(concurrency_key=orrery.NO_KEY)";
 const ADVICE =
-  "A job with the same ordered or unique key can only run afterwards, so don't wait for it. " +
+  "A job with the same ordered or unique key, or the retry of another run of the same schedule, " +
+  "can only run afterwards, so don't wait for it. " +
   "If the handler gives up this wait by itself, as in a race against a timer, give that limit to " +
   "the wait: in JavaScript `signal: AbortSignal.timeout(ms)`, in Python `timeout`, in Go a " +
   "context with a deadline";

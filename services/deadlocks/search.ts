@@ -2,8 +2,9 @@
  * DeadlockSearch: finds out whether a handler that waits for other jobs keeps them from ending.
  *
  * Intuition: a job is stuck if all that could let it end is stuck: the jobs that its handler awaits, the job that has
- * its key, its parents or children, or all attempts that take the room which it needs. A job that is met again counts as
- * stuck for now. Whatever turns out not to be stuck is so for certain, and the search is repeated until it finds no more.
+ * its key, its parents or children, another run of its schedule, or all attempts that take the room which it needs. A job
+ * that is met again counts as stuck for now. Whatever turns out not to be stuck is so for certain, and the search is
+ * repeated until it finds no more.
  *
  * Invariant: deadlock.DL1. A wait is refused only if its own job is among those that keep the awaited jobs stuck.
  * Not here: who waits, and the reads (deadlocks_driver.ts).
@@ -45,6 +46,8 @@ export interface Scene {
   keyHolderOf(id: ActorId): Promise<ActorId | undefined>;
   /** Its parents in upfront flows. */
   parentsOf(job: JobState): Promise<readonly ActorId[]>;
+  /** The jobs of the other runs that its retry waits for. */
+  otherRunsOf(job: JobState): Promise<readonly ActorId[]>;
 }
 
 /** Undefined: it isn't stuck. `needs`: something that the asking job has, and that it is stuck for. */
@@ -91,7 +94,11 @@ class Pass {
 
   async #blocked(id: ActorId, job: JobState): Promise<Verdict> {
     const [blocker] = blockersOf(job);
-    if (blocker === undefined || blocker === "schedule") return undefined;
+    if (blocker === undefined) return undefined;
+    if (blocker === "schedule") {
+      const others = await this.scene.otherRunsOf(job);
+      return await some(others, (one) => this.#job(one, "its end, for its schedule's overlap"));
+    }
     if (blocker === "parents") {
       return await some(await this.scene.parentsOf(job), (one) => this.#job(one, "its result"));
     }

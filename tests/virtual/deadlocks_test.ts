@@ -275,3 +275,30 @@ for (const [status, asksAgain] of [[403, false], [404, false], [503, true]] as c
     assert.equal(Math.min(checks, 2), asksAgain ? 2 : 1);
   });
 }
+
+const SYNC = { job: { name: "sync" } };
+for (
+  const [what, run] of [
+    ["job", SYNC],
+    ["flow", { flow: { jobs: [{ key: "a", ...SYNC }] } }],
+  ] as const
+) {
+  Deno.test(`a schedule's ${what} may wait for the retry of an earlier run only if runs can overlap`, async () => {
+    for (const overlap of ["skip", "allow"] as const) {
+      const ids: string[] = [];
+      const { node, client } = waitingNode(async (client, { jobId }) => {
+        if (ids.push(jobId) !== 2) return 1;
+        const earlier = client.job(ids[0]!);
+        await earlier.retry({ fromStart: true });
+        return await earlier.result();
+      });
+      await client.schedules.put("s", { every: "1m", overlap, ...run });
+      while (ids.length < 2) await node.pass("10s");
+      await node.pass("10s");
+      const [first, second] = await Promise.all(ids.slice(0, 2).map((id) => client.job(id).get()));
+      assert.deepEqual([first!.state, second!.state], ["completed", "completed"]);
+      if (overlap === "allow") assert.equal(second!.result, 1);
+      else assertOneRefusal([second!.result], /the waiting job's end, for its schedule's overlap/);
+    }
+  });
+}

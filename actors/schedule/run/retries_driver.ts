@@ -3,9 +3,12 @@
  * @module
  */
 import { unanswered } from "../../../runtime/actor/unanswered.ts";
-import type { ActorId } from "../../../runtime/ids.ts";
+import { type ActorId, actorId } from "../../../runtime/ids.ts";
 import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { ifReadable } from "../../../runtime/unreadable.ts";
+import { decodeFlow } from "../../flow/codec.ts";
+import { flowIdOf, flowJobId } from "../../flow/ids.ts";
+import { NODE_STATES, type NodeStatus } from "../../flow/state.ts";
 import { JOB_KIND } from "../../job/codec.ts";
 import type { JobMessage, JobReply } from "../../job/messages.ts";
 import { ownJob } from "../../job/ownership.ts";
@@ -13,7 +16,9 @@ import { draftOfRetried, type RetriedJob } from "../../job/waits/outbox.ts";
 import { decodeSchedule, SCHEDULE_KIND } from "../codec.ts";
 import { scheduleActorId, scheduleOfRun } from "../ids.ts";
 import type { ScheduleMessage, ScheduleReply } from "../messages.ts";
+import type { ScheduleState } from "../state.ts";
 import { letsRetriesPass, runOfJob } from "./retries.ts";
+import { isFlowRun } from "./run.ts";
 
 /** When a job asks again that its schedule has refused, ms. */
 const ASK_AGAIN_MS = 60_000;
@@ -26,9 +31,7 @@ export async function listRetry(system: System, retried: RetriedJob, nowMs: numb
   const job = ownJob(await system.read(jobId), {});
   if (!job?.awaitsSchedule || job.runAtMs !== runAtMs) return;
   const id = scheduleActorId(scheduleOfRun(job.awaitsSchedule));
-  const stored = await system.read(id);
-  const schedule = stored && ifReadable(() => decodeSchedule(stored));
-  if (schedule === undefined || letsRetriesPass(schedule)) {
+  if (await readHoldingSchedule(system, id) === undefined) {
     if (await releaseRetry(system, jobId)) return;
     throw new Error(`the job ${jobId} didn't answer`);
   }
@@ -38,6 +41,34 @@ export async function listRetry(system: System, retried: RetriedJob, nowMs: numb
   if (outcome.reply.kind !== "refused") return;
   const later = draftOfRetried(retried, { nowMs: nowMs + ASK_AGAIN_MS });
   await system.create({ ...later, needsRoom: false });
+}
+
+/** The active jobs of the open runs that keep a retry of the schedule's job `root` waiting. Rejects with `Fault`. */
+export async function readJobsInTheWay(
+  system: Pick<System, "read">,
+  root: ActorId,
+): Promise<ActorId[]> {
+  const schedule = await readHoldingSchedule(system, scheduleActorId(scheduleOfRun(root)));
+  if (schedule === undefined || schedule.open.includes(runOfJob(root))) return [];
+  const jobs = schedule.open.map(actorId).map(async (run) => {
+    if (!isFlowRun(run)) return [run];
+    const stored = await system.read(run);
+    const flow = stored && ifReadable(() => decodeFlow(stored));
+    return (flow?.spec.nodes ?? [])
+      .filter((_, node) => NODE_STATES[flow!.nodes[node] as NodeStatus] === "active")
+      .map(({ key }) => flowJobId(flowIdOf(run), key));
+  });
+  return (await Promise.all(jobs)).flat();
+}
+
+/** Undefined: retries needn't wait for it. */
+async function readHoldingSchedule(
+  system: Pick<System, "read">,
+  id: ActorId,
+): Promise<ScheduleState | undefined> {
+  const stored = await system.read(id);
+  const schedule = stored && ifReadable(() => decodeSchedule(stored));
+  return schedule && !letsRetriesPass(schedule) ? schedule : undefined;
 }
 
 /** Tells whether the job no longer waits. Rejects with `Fault`. */
