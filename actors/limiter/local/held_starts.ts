@@ -62,7 +62,7 @@ export class HeldStarts {
   #isNeeded = false;
   /** That need came after the last claim was sent, so its answer doesn't meet it. */
   #isNeedNew = false;
-  /** Claims in a row that have brought no start (limiter.HS6). */
+  /** Claims in a row that have left it without a start (limiter.HS6). */
   #denials = 0;
   #lagMs = 0;
 
@@ -176,7 +176,8 @@ export class HeldStarts {
     }
     this.#granted.sort((one, other) => one.fromMs - other.fromMs);
     this.#moreAtMs = nextInMs === null ? -Infinity : nowMs + nextInMs;
-    if (nextInMs !== null) this.#denials = starts.length === 0 ? this.#denials + 1 : 0;
+    // A start that it still has must not seem wanted: used late, it would add to the next ones.
+    if (nextInMs !== null) this.#denials = this.#granted.length === 0 ? this.#denials + 1 : 0;
     if (this.#denials > 0 && this.isLow && this.#claimsAhead) {
       // The job isn't refused again, because its start is put off before its time has come.
       this.#refusedMs = Math.max(this.#refusedMs, this.#moreAtMs - this.#paceMs);
