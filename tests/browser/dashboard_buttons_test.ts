@@ -11,6 +11,7 @@ import { FULL_SCOPES } from "../../services/access/permissions.ts";
 import { openPage } from "../support/browser.ts";
 import { Client } from "../support/client.ts";
 import { browserTest, USUAL_LOOK } from "../support/dashboard_look.ts";
+import { eventually } from "../support/eventually.ts";
 import { Receiver } from "../support/receiver.ts";
 import { Workspace } from "../support/workspace.ts";
 import type { Page } from "./deps.ts";
@@ -82,7 +83,15 @@ async function restore(client: Client, receiver: Receiver): Promise<void> {
     handlers: [{ name: "remote" }],
   };
   const schedule = { cron: "0 2 * * *", overlap: "allow", job: echo };
+  const { failures } = (await client.get<{ failures: { id: string }[] }>("/failures")).body;
   await all(
+    // The failures below must open an incident.
+    ...failures.map(({ id }) =>
+      [`POST /failures/${encodeURIComponent(id)}/silence`, { for: 0 }] as const
+    ),
+    ["PUT /alerts/channels/ops", { type: "webhook", url: receiver.url }],
+    ["PUT /alerts/channels/spare", { type: "webhook", url: receiver.url }],
+    ["PUT /alerts/rules/failures", { on: ["job.failed"], channels: ["ops"] }],
     ["POST /queues/resume"],
     ...["echo", "fail", "workflow"].map((name) => ["POST /handlers/resume", { name }] as const),
     ["POST /tenants/resume", { name: "acme" }],
@@ -110,9 +119,6 @@ async function restore(client: Client, receiver: Receiver): Promise<void> {
     ["POST /webhook", { id: "in", url: receiver.url, states: ["failed"] }],
     ["POST /webhook/in/resume"],
     ["POST /key", { name: "ci", scopes: ["read"] }],
-    ["PUT /alerts/channels/ops", { type: "webhook", url: receiver.url }],
-    ["PUT /alerts/channels/spare", { type: "webhook", url: receiver.url }],
-    ["PUT /alerts/rules/failures", { on: ["job.failed"], channels: ["ops"] }],
     ...["key", "webhook", "calendar", "schedule", "alerts/rules", "alerts/channels"]
       .map((kind) => [`DELETE /${kind}/new`] as const),
     ["DELETE /schedule/echo"],
@@ -120,6 +126,10 @@ async function restore(client: Client, receiver: Receiver): Promise<void> {
   await client.reach("failed", "failed");
   await client.reach("completed", "completed");
   await client.reach("asleep", "scheduled");
+  await eventually(
+    async () => (await client.get<{ alerts: unknown[] }>("/alerts?status=firing")).body.alerts[0],
+    { what: "an incident fires" },
+  );
 }
 
 /** In the page: the buttons of the topmost dialog, or else of the page. */
@@ -156,7 +166,7 @@ class Search {
       this.#tried.add(trail);
       if (!isThere) await this.#go(path, way);
       isThere = false;
-      // An earlier button may have changed what isn't restored, such as an incident.
+      // An earlier button may have changed what isn't restored.
       if (!await this.#has(name)) continue;
       const next = await this.#try(path, [...way, name]);
       if (next === "dialog") await this.explore(path, [...way, name]);
