@@ -8,6 +8,8 @@ import { type Interval, itemsOf, type Promises } from "./promises.ts";
 import { expect, heldUndosOf, isOpen, type Job, type Scene } from "./scene.ts";
 import type { Fault, Json } from "./site.ts";
 
+const REPLACES = /replaced|debounced|throttled/;
+
 /** What the answers to a command say together. */
 interface Told {
   /** Some request has had no clear answer. */
@@ -19,6 +21,8 @@ interface Told {
   refused: number;
   undos: number;
   readonly starts: Set<string>;
+  /** The job that a submission has replaced. */
+  replaced?: string | undefined;
   readonly warnings: string[];
 }
 
@@ -28,6 +32,8 @@ interface Effects {
 }
 
 interface Answer extends Effects {
+  readonly id?: string;
+
   readonly done?: number;
   readonly refused?: number;
   readonly refusals?: readonly { readonly reason: string; readonly count: number }[];
@@ -62,7 +68,7 @@ export async function apply(
   const isWarned = /without waiting for its parents/.test(warnings);
   const wouldWarn = fault && told.isUnknown && mayOverride(command);
   if (isDone && command.detaches || isWarned || wouldWarn) scene.hasParent = false;
-  const interval = await promises.check(isDone || fault ? may : []);
+  const interval = await promises.check(isDone || fault ? may : [], { replaced: told.replaced });
   if (told.done > 0 && command.delayMs) scene.times.set(targets[0]!.id, askedMs + command.delayMs);
   if (told.done > 0) checkFields(command, interval);
   if (told.done > 0 && command.item) {
@@ -113,7 +119,7 @@ async function sendAll(scene: Scene, { line, body }: Command): Promise<Told> {
     warnings: [],
   };
   for (let next: Json = {};;) {
-    const { status, body: json } = await scene.send(line, body && { ...body, ...next });
+    const { status, headers, body: json } = await scene.send(line, body && { ...body, ...next });
     const answer: Answer = json;
     const { starts = [], undos = [] } = { ...answer, ...answer.preview };
     told.isUnknown ||= status >= 500;
@@ -128,6 +134,7 @@ async function sendAll(scene: Scene, { line, body }: Command): Promise<Told> {
     for (const id of starts) told.starts.add(id);
     told.warnings.push(...answer.warnings ?? []);
     told.asOf ??= answer.asOf;
+    if (REPLACES.test(headers?.get("deduplicated") ?? "")) told.replaced = answer.id;
     if (!answer.cursor) return told;
     next = { cursor: answer.cursor, asOf: answer.asOf };
     // The node acts on one batch before the next one arrives.

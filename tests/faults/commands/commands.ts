@@ -3,7 +3,7 @@
  * @module
  */
 import type { Licence } from "./promises.ts";
-import { HOUR_MS, type Job, jobFor, KEY, pathOf, QUEUE, type Scene } from "./scene.ts";
+import { HEIR, HOUR_MS, type Job, jobFor, KEY, pathOf, QUEUE, type Scene } from "./scene.ts";
 import type { Json } from "./site.ts";
 
 export interface Command {
@@ -83,7 +83,11 @@ const FOR_SUBJECT: Record<string, ForJob> = {
   "advance": patch({ delay: 0 }, ["hurry"], {}),
   "requeue": patch({ queue: "shop.side" }, []),
   "edit": (job, scene) => patch({ priority: 8, tags: ["vip", "new"], ...edited(job) })(job, scene),
-  "limit": patch({ timeout: "1d", expires: "1d", retry: { attempts: 20 } }, undefined, {}),
+  "limit": patch(
+    { timeout: "1d", idleTimeout: "1d", expires: "1d", retry: { attempts: 20 } },
+    undefined,
+    {},
+  ),
   "amend": (job, scene) => {
     const shown = { ...edited(job), status: "seen" };
     const body = {
@@ -143,6 +147,12 @@ const OTHERS: Record<string, Maker> = {
     const job = jobFor("another", { concurrencyKey: KEY });
     return { line: "POST /jobs/batch", body: { submissions: [{ job }] }, may: [], targets: [] };
   },
+  "submit from a job": () => ({
+    line: "POST /job",
+    body: jobFor("another", { id: HEIR, parentKey: KEY }),
+    may: [],
+    targets: [],
+  }),
   "submit for later": ({ site }) => {
     const runAt = new Date(site.nowMs + HOUR_MS).toISOString();
     return {

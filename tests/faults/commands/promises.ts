@@ -4,6 +4,7 @@
  */
 import {
   expect,
+  HEIR,
   heldUndosOf,
   isExhausted,
   isOpen,
@@ -49,7 +50,10 @@ export class Promises {
   constructor(private readonly scene: Scene) {}
 
   /** Lets the node come to rest, and checks all that has happened since the last call. */
-  async check(may: readonly Licence[] = [], { isSetUp = false } = {}): Promise<Interval> {
+  async check(
+    may: readonly Licence[] = [],
+    { isSetUp = false, replaced }: { isSetUp?: boolean; replaced?: string | undefined } = {},
+  ): Promise<Interval> {
     const { scene } = this;
     const byId = () => new Map(scene.jobs.map((job) => [job.id, job]));
     const before = byId();
@@ -58,7 +62,7 @@ export class Promises {
     const starts = scene.starts.splice(0);
     const interval = { before, after: byId(), starts };
     for (const start of starts) this.#checkStart(start, interval, may);
-    this.#checkOrder(interval, { isSetUp, isRetry: may.includes("repeat") });
+    this.#checkOrder(interval, { isSetUp, isRetry: may.includes("repeat"), replaced });
     for (const job of scene.jobs) this.#checkJob(job, before.get(job.id), may);
     this.#checkLists(interval);
     for (const id of before.keys()) {
@@ -135,12 +139,18 @@ export class Promises {
 
   #checkOrder(
     { before, after, starts }: Interval,
-    { isSetUp, isRetry }: { isSetUp: boolean; isRetry: boolean },
+    { isSetUp, isRetry, replaced }: {
+      isSetUp: boolean;
+      isRetry: boolean;
+      replaced: string | undefined;
+    },
   ): void {
     const now = ++this.#intervals;
-    // Children run within their parent's turn.
+    // Children, and jobs that a handler submits through a client, run within their parent's turn.
     const keyOf = ({ id, queue, concurrencyKey }: Start | Job) =>
-      this.scene.isOrdered && queue === QUEUE && !id.includes("/~call-") ? concurrencyKey : null;
+      this.scene.isOrdered && queue === QUEUE && !id.includes("/~call-") && id !== HEIR
+        ? concurrencyKey
+        : null;
     for (const job of after.values()) {
       const [{ id }, key, old] = [job, keyOf(job), before.get(job.id)];
       const isBack = old !== undefined &&
@@ -149,7 +159,9 @@ export class Promises {
         old.waiting?.reason !== "key-order" && this.#places.has(id);
       if (key === null || job.upfront?.waiting || isTooEarly(job, this.scene.site.nowMs)) {
         if (!keepsTurn || key !== this.#places.get(id)?.key) this.#places.delete(id);
-      } else if (old === undefined || keyOf(old) !== key || isBack && !keepsTurn) {
+      } else if (
+        old === undefined || keyOf(old) !== key || isBack && !keepsTurn || id === replaced
+      ) {
         const within = isSetUp ? (LISTED.indexOf(job.payload.role) + 1) / 10 : 0;
         this.#places.set(id, { key, place: now + within });
       }

@@ -173,6 +173,9 @@ export class Scene {
   }
 }
 
+/** The id of the job that is submitted with `parentKey`. */
+export const HEIR = "heir";
+
 export function jobFor(role: string, options: Json = {}): Json {
   return { name: "work", queue: QUEUE, payload: { role }, ...options };
 }

@@ -101,14 +101,18 @@ export class Site {
   }
 
   /** A request whose node is killed gets the status 504, as from a load balancer. */
-  async send(line: string, body?: unknown): Promise<{ status: number; body: Json }> {
+  async send(
+    line: string,
+    body?: unknown,
+  ): Promise<{ status: number; headers?: Headers; body: Json }> {
     const [method, path] = line.split(" ") as [string, string];
     const content = body !== undefined &&
       { body: JSON.stringify(body), headers: { "content-type": "application/json" } };
     const answer = async () => {
       const request = new Request(`http://localhost${path}`, { method, ...content });
       const response = await this.#world.gateway.fetch(request);
-      return { status: response.status, body: JSON.parse(await response.text() || "{}") };
+      const { status, headers } = response;
+      return { status, headers, body: JSON.parse(await response.text() || "{}") };
     };
     return await this.#until(answer()) ?? { status: 504, body: {} };
   }
