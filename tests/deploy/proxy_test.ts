@@ -93,16 +93,18 @@ async function uploads({ url, fetch }: Place): Promise<void> {
     headers: { "content-type": "application/x-ndjson" },
     body: upload.readable,
   });
-  await writer.write(line(0));
+  let sent = 0;
   await eventually(async () => {
-    const found = await fetch(`${url}/job/${queue}-0`);
-    await found.body?.cancel();
-    return found.ok || undefined;
-  }, { what: "the first job of an upload that goes on" });
-  for (let n = 1; n <= 40; n++) await writer.write(line(n, "x".repeat(50_000)));
+    // While a shard moves, a node may refuse a job, and says so only at the end.
+    await writer.write(line(sent++));
+    return (await (await fetch(`${url}/jobs?queue=${queue}`)).json()).jobs?.[0];
+  }, { what: "the first job of an upload that goes on", everyMs: 500 });
+  for (let n = 1; n <= 40; n++) await writer.write(line(sent++, "x".repeat(50_000)));
   await writer.close();
   const response = await answer;
-  assert.deepEqual([response.status, (await response.text()).includes('rejected":0')], [202, true]);
+  const { accepted, rejected, errors } = await response.json();
+  assert.deepEqual([response.status, accepted + rejected], [202, sent]);
+  assert.deepEqual(errors.filter(({ status }: { status: number }) => status < 503), []);
 }
 
 /** The pages of jobs show present data, live, and none of their requests fails. */
