@@ -302,3 +302,56 @@ for (
     }
   });
 }
+
+for (
+  const [what, run] of [
+    ["job", { job: { name: "book" } }],
+    ["flow", { flow: { jobs: [{ key: "a", job: { name: "book" } }] } }],
+  ] as const
+) {
+  Deno.test(`the undo of a schedule's ${what} can't wait for the retry of an earlier run`, async () => {
+    const ids: string[] = [];
+    let refusal: unknown;
+    const book = defineJob({
+      name: "book",
+      retry: { attempts: 1 },
+      async run(ctx) {
+        await ctx.step("book", () => ids.push(ctx.jobId), { undo: "undo" });
+        if (ctx.jobId === ids[1]) throw new Error("sold out");
+      },
+    });
+    const undo = defineJob({
+      name: "undo",
+      async run() {
+        const earlier = node.client.job(ids[0]!);
+        await earlier.retry({ fromStart: true });
+        refusal = await earlier.result().catch(String);
+      },
+    });
+    const node: TestNode = createTestNode({ handlers: [book, undo], patienceMs: 5 });
+    await node.client.schedules.put("s", { every: "1m", overlap: "skip", ...run });
+    while (ids.length < 2) await node.pass("10s");
+    await node.pass("10s");
+    assertOneRefusal([refusal], /for its schedule's overlap/);
+  });
+}
+
+Deno.test("a wait for a retry goes on if the next fire cancels the run in its way", async () => {
+  const key = { queue: "q", concurrencyKey: "ann" };
+  const { node, client } = waitingNode(async (client, ctx) => {
+    const { jobs: [first] } = await client.jobs({ queue: "default", order: "oldest" });
+    // Meanwhile, the second run comes to wait for this job's key.
+    await ctx.sleep("1m");
+    const earlier = client.job(first!.id);
+    await earlier.retry({ fromStart: true });
+    return await earlier.result();
+  });
+  await client.queues.put("q", { perKey: { ordered: true } });
+  const part = { name: "part", payload: 1 };
+  const jobs = [{ key: "a", job: part }, { key: "b", job: { ...part, ...key } }];
+  await client.schedules.put("s", { every: "1m", overlap: "cancel-previous", flow: { jobs } });
+  await node.pass("70s");
+  const job = await client.submit("sync", null, key);
+  await node.pass("3m");
+  assert.equal((await job.get()).result, 1);
+});

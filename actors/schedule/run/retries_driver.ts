@@ -8,11 +8,12 @@ import type { ActorSystem } from "../../../runtime/system/actor_system.ts";
 import { ifReadable } from "../../../runtime/unreadable.ts";
 import { decodeFlow } from "../../flow/codec.ts";
 import { flowIdOf, flowJobId } from "../../flow/ids.ts";
-import { NODE_STATES, type NodeStatus } from "../../flow/state.ts";
+import { NODE_STATES, type NodeStateName, type NodeStatus } from "../../flow/state.ts";
 import { JOB_KIND } from "../../job/codec.ts";
 import type { JobMessage, JobReply } from "../../job/messages.ts";
 import { ownJob } from "../../job/ownership.ts";
 import { draftOfRetried, type RetriedJob } from "../../job/waits/outbox.ts";
+import { undoersOf } from "../../job/waits/winding_down.ts";
 import { decodeSchedule, SCHEDULE_KIND } from "../codec.ts";
 import { scheduleActorId, scheduleOfRun } from "../ids.ts";
 import type { ScheduleMessage, ScheduleReply } from "../messages.ts";
@@ -22,6 +23,7 @@ import { isFlowRun } from "./run.ts";
 
 /** When a job asks again that its schedule has refused, ms. */
 const ASK_AGAIN_MS = 60_000;
+const BUSY_STATES: readonly NodeStateName[] = ["active", "failed", "cancelled"];
 
 type System = Pick<ActorSystem, "read" | "ref" | "create">;
 
@@ -43,22 +45,32 @@ export async function listRetry(system: System, retried: RetriedJob, nowMs: numb
   await system.create({ ...later, needsRoom: false });
 }
 
-/** The active jobs of the open runs that keep a retry of the schedule's job `root` waiting. Rejects with `Fault`. */
+/** The jobs and undos of the open runs that keep a retry of the schedule's job `root` waiting. Rejects with `Fault`. */
 export async function readJobsInTheWay(
   system: Pick<System, "read">,
   root: ActorId,
 ): Promise<ActorId[]> {
   const schedule = await readHoldingSchedule(system, scheduleActorId(scheduleOfRun(root)));
   if (schedule === undefined || schedule.open.includes(runOfJob(root))) return [];
-  const jobs = schedule.open.map(actorId).map(async (run) => {
-    if (!isFlowRun(run)) return [run];
-    const stored = await system.read(run);
-    const flow = stored && ifReadable(() => decodeFlow(stored));
-    return (flow?.spec.nodes ?? [])
-      .filter((_, node) => NODE_STATES[flow!.nodes[node] as NodeStatus] === "active")
-      .map(({ key }) => flowJobId(flowIdOf(run), key));
-  });
-  return (await Promise.all(jobs)).flat();
+  // The next fire ends them.
+  if (schedule.spec.overlap === "cancel-previous" && schedule.state === "active") return [];
+  const found: ActorId[] = [];
+  for (const run of schedule.open.map(actorId)) {
+    for (const id of isFlowRun(run) ? await readBusyJobs(system, run) : [run]) {
+      const job = ownJob(await system.read(id), {});
+      if (job !== undefined) found.push(...job.finishedAtMs === null ? [id] : undoersOf(job));
+    }
+  }
+  return found;
+}
+
+/** Those of a flow that are active, or may be undoing. */
+async function readBusyJobs(system: Pick<System, "read">, id: ActorId): Promise<ActorId[]> {
+  const stored = await system.read(id);
+  const flow = stored && ifReadable(() => decodeFlow(stored));
+  return (flow?.spec.nodes ?? [])
+    .filter((_, node) => BUSY_STATES.includes(NODE_STATES[flow!.nodes[node] as NodeStatus]))
+    .map(({ key }) => flowJobId(flowIdOf(id), key));
 }
 
 /** Undefined: retries needn't wait for it. */
