@@ -104,6 +104,7 @@ async function uploads({ url, fetch }: Place): Promise<void> {
   const response = await answer;
   const { accepted, rejected, errors } = await response.json();
   assert.deepEqual([response.status, accepted + rejected], [202, sent]);
+  assert.ok(accepted > sent - 40, "no large job was accepted");
   assert.deepEqual(errors.filter(({ status }: { status: number }) => status < 503), []);
 }
 
