@@ -14,6 +14,7 @@ import { blockersOf } from "../../actors/job/blockers.ts";
 import type { JobState } from "../../actors/job/state.ts";
 import { childrenOf } from "../../actors/job/waits/outbox.ts";
 import { awaitedOf } from "../../actors/job/waits/state.ts";
+import { undoersOf } from "../../actors/job/waits/winding_down.ts";
 import type { ActorId } from "../../runtime/ids.ts";
 
 /** A running attempt whose handler waits for the ends of other jobs. */
@@ -96,8 +97,7 @@ class Pass {
     const [blocker] = blockersOf(job);
     if (blocker === undefined) return undefined;
     if (blocker === "schedule") {
-      const others = await this.scene.otherRunsOf(job);
-      return await some(others, (one) => this.#job(one, "its end, for its schedule's overlap"));
+      return await some(await this.scene.otherRunsOf(job), (one) => this.#jobOfRun(one));
     }
     if (blocker === "parents") {
       return await some(await this.scene.parentsOf(job), (one) => this.#job(one, "its result"));
@@ -112,6 +112,13 @@ class Pass {
     const holder = await this.scene.keyHolderOf(id);
     const key = blocker === "turn" ? "its ordered key" : "its unique key";
     return holder && await this.#job(holder, key);
+  }
+
+  /** Its run stays open until it has ended, and its undos have. */
+  async #jobOfRun(id: ActorId): Promise<Verdict> {
+    const job = await this.scene.job(id);
+    const ids = job === undefined ? [] : [id, ...undoersOf(job)];
+    return await some(ids, (one) => this.#job(one, "its end, for its schedule's overlap"));
   }
 
   async #crowded(id: ActorId, job: JobState): Promise<Verdict> {

@@ -13,7 +13,6 @@ import { JOB_KIND } from "../../job/codec.ts";
 import type { JobMessage, JobReply } from "../../job/messages.ts";
 import { ownJob } from "../../job/ownership.ts";
 import { draftOfRetried, type RetriedJob } from "../../job/waits/outbox.ts";
-import { undoersOf } from "../../job/waits/winding_down.ts";
 import { decodeSchedule, SCHEDULE_KIND } from "../codec.ts";
 import { scheduleActorId, scheduleOfRun } from "../ids.ts";
 import type { ScheduleMessage, ScheduleReply } from "../messages.ts";
@@ -45,7 +44,7 @@ export async function listRetry(system: System, retried: RetriedJob, nowMs: numb
   await system.create({ ...later, needsRoom: false });
 }
 
-/** The jobs and undos of the open runs that keep a retry of the schedule's job `root` waiting. Rejects with `Fault`. */
+/** The jobs of the open runs that keep a retry of the schedule's job `root` waiting. Rejects with `Fault`. */
 export async function readJobsInTheWay(
   system: Pick<System, "read">,
   root: ActorId,
@@ -54,14 +53,10 @@ export async function readJobsInTheWay(
   if (schedule === undefined || schedule.open.includes(runOfJob(root))) return [];
   // The next fire ends them.
   if (schedule.spec.overlap === "cancel-previous" && schedule.state === "active") return [];
-  const found: ActorId[] = [];
-  for (const run of schedule.open.map(actorId)) {
-    for (const id of isFlowRun(run) ? await readBusyJobs(system, run) : [run]) {
-      const job = ownJob(await system.read(id), {});
-      if (job !== undefined) found.push(...job.finishedAtMs === null ? [id] : undoersOf(job));
-    }
-  }
-  return found;
+  const jobs = schedule.open.map(actorId).map(async (run) =>
+    isFlowRun(run) ? await readBusyJobs(system, run) : [run]
+  );
+  return (await Promise.all(jobs)).flat();
 }
 
 /** Those of a flow that are active, or may be undoing. */
