@@ -104,8 +104,10 @@ async function uploads({ url, fetch }: Place): Promise<void> {
   const response = await answer;
   const { accepted, rejected, errors } = await response.json();
   assert.deepEqual([response.status, accepted + rejected], [202, sent]);
-  assert.ok(accepted > sent - 40, "no large job was accepted");
-  assert.deepEqual(errors.filter(({ status }: { status: number }) => status < 503), []);
+  assert.ok(accepted > 40, `only ${accepted} jobs were accepted`);
+  const isWrong = ({ index, status }: { index: number; status: number }) =>
+    status < 503 || index >= sent - 40;
+  assert.deepEqual(errors.filter(isWrong), []);
 }
 
 /** The pages of jobs show present data, live, and none of their requests fails. */

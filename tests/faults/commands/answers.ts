@@ -33,7 +33,6 @@ interface Effects {
 
 interface Answer extends Effects {
   readonly id?: string;
-
   readonly done?: number;
   readonly refused?: number;
   readonly refusals?: readonly { readonly reason: string; readonly count: number }[];
