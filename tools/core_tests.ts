@@ -1,5 +1,5 @@
 /**
- * CoreTests: the fixed part of the heavy suites that every commit must pass, besides the gate and `deno task test`.
+ * CoreTests: the fixed part of the heavy suites that every commit must pass, besides the gate, `test` and `test:virtual`.
  *
  * It has one example of each kind of test. A new test stays in its suite, unless it is the first of a new kind.
  * @module

@@ -24,7 +24,7 @@ import {
   suiteOf,
   type TestRun,
 } from "./test_plan.ts";
-import { testFiles, unitTestFiles } from "./test_files.ts";
+import { testFiles } from "./test_files.ts";
 import { runInPool } from "./test_pool.ts";
 import { describeFailures, describeRun, describeTotals, type RunReport } from "./test_report.ts";
 import { writeSuites } from "./test_suites.ts";
@@ -120,9 +120,10 @@ function plan(): readonly TestRun[] {
   const files = testFiles().filter((file) => suites.length === 0 || isInSuites(file));
   if (asked.words.length === 0) {
     if (isCore) return planCore(asked.flags);
+    const planned = { files, flags: asked.flags, join: writeSuites };
     return suites.length === 0
-      ? planQuick(writeSuites(unitTestFiles()), asked.flags)
-      : suites.flatMap((suite) => planSuite(suite, { files, flags: asked.flags }));
+      ? planQuick(planned)
+      : suites.flatMap((suite) => planSuite(suite, planned));
   }
   const { runs, unknown } = planAsked(asked, { files, textOf: Deno.readTextFileSync });
   if (unknown.length === 0) return runs;

@@ -36,6 +36,8 @@ export interface HeavySuite {
   readonly runsPerCore?: number;
   /** What runs only as root. */
   readonly asRoot?: string;
+  /** Its files run together, as unit tests do (`test_suites.ts`). */
+  readonly sharesModules?: true;
 }
 
 /** Each also has a task in `deno.json` and is a part in `.ci/run` and `.github/workflows/ci.yml`. */
@@ -101,6 +103,12 @@ export const HEAVY_SUITES: readonly HeavySuite[] = [
     tests: "the data, nodes, clients and workers of earlier releases",
     programs: UPGRADE_PROGRAMS,
     runsPerCore: 1.5,
+  },
+  {
+    name: "virtual",
+    tests: "whole nodes on a virtual clock",
+    programs: [],
+    sharesModules: true,
   },
 ];
 
@@ -225,28 +233,34 @@ export function parseAsked(args: readonly string[]): Asked {
   return { words, flags };
 }
 
-/** The runs of `deno task test`: the files of unit tests in `unit`, and the quick files. */
-export function planQuick(unit: readonly string[], flags: readonly string[]): TestRun[] {
-  const runs = unit.map((file) => ({
-    name: `unit tests (${basename(file, "_test.ts")})`,
-    args: [...unitTestArguments([file]), ...flags],
-    // Test nodes wait for real time about as long as they compute.
-    cores: basename(file).startsWith("virtual") ? 0.5 : 1,
-  }));
+/** All test files, and arguments of Deno's runner. */
+interface Planned {
+  readonly files: readonly string[];
+  readonly flags: readonly string[];
+  /** Returns the few files that import all of these. */
+  readonly join: (files: readonly string[]) => readonly string[];
+}
+
+/** The runs of `deno task test`: the files of no suite, and the quick files. */
+export function planQuick({ files, flags, join }: Planned): TestRun[] {
+  const unit = planJoined(join(files.filter((file) => suiteOf(file) === undefined)), flags);
   const real = planFiles(QUICK_FILES, flags).sort((one, other) => other.cores - one.cores);
-  // The last two files of unit tests are the longest. They compute while the real processes wait. The first is the shortest.
-  return [...runs.slice(-2), ...real, ...runs.slice(0, -2).reverse()];
+  // The last file of unit tests is the longest. It computes while the real processes wait.
+  return [...unit.slice(-1), ...real, ...unit.slice(0, -1)];
 }
 
 /** The runs of those `files` that belong to this suite, without the quick ones. */
-export function planSuite(
-  suite: HeavySuite,
-  { files, flags }: { readonly files: readonly string[]; readonly flags: readonly string[] },
-): TestRun[] {
-  return planFiles(
-    files.filter((file) => suiteOf(file) === suite && !QUICK_FILES.includes(file)),
-    flags,
-  );
+export function planSuite(suite: HeavySuite, { files, flags, join }: Planned): TestRun[] {
+  const own = files.filter((file) => suiteOf(file) === suite && !QUICK_FILES.includes(file));
+  return suite.sharesModules ? planJoined(join(own), flags) : planFiles(own, flags);
+}
+
+function planJoined(joined: readonly string[], flags: readonly string[]): TestRun[] {
+  return joined.map((file) => ({
+    name: `unit tests (${basename(file, "_test.ts")})`,
+    args: [...unitTestArguments([file]), ...flags],
+    cores: 1,
+  }));
 }
 
 /** Undefined for a unit test. */

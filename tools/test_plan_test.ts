@@ -19,19 +19,26 @@ const texts: Record<string, string> = {
   "tests/node/clustered_test.ts": 'Deno.test("a lost node")',
 };
 const world = { files: FILES, textOf: (file: string) => texts[file] ?? "" };
+const unjoined = { files: testFiles(), flags: [], join: (files: readonly string[]) => files };
 
-Deno.test("planQuick() has one run for each file of unit tests, and one for each quick file", () => {
-  const unit = ["a_test.ts", "b_test.ts", "c_test.ts"];
-  const files = planQuick(unit, []).map(({ args }) => args.at(-1));
-  assert.deepEqual(files.sort(), [...unit, ...QUICK_FILES].sort());
+Deno.test("unit tests and the virtual suite run joined, and each other file by itself", () => {
+  const virtual = ["tests/virtual/a_test.ts", "tests/virtual/b_test.ts"];
+  const files = ["a_test.ts", "b_test.ts", "tests/node/a_test.ts", ...virtual];
+  const planned = { files, flags: [], join: (all: readonly string[]) => [all.join("+")] };
+  const quick = planQuick(planned).map(({ args }) => args.at(-1));
+  assert.deepEqual(quick.sort(), ["a_test.ts+b_test.ts", ...QUICK_FILES].sort());
+  const heavy = HEAVY_SUITES.flatMap((suite) => planSuite(suite, planned));
+  assert.deepEqual(heavy.map(({ args }) => args.at(-1)), [
+    "tests/node/a_test.ts",
+    virtual.join("+"),
+  ]);
 });
 
 Deno.test("each heavy suite has files and a task", () => {
   const { tasks } = JSON.parse(Deno.readTextFileSync("deno.json"));
-  const files = testFiles();
   for (const suite of HEAVY_SUITES) {
     const { name } = suite;
-    assert.notDeepEqual(planSuite(suite, { files, flags: [] }), []);
+    assert.notDeepEqual(planSuite(suite, unjoined), []);
     assert.ok(tasks[`test:${name}`].endsWith(`run_tests.ts --suite=${name}`));
   }
 });
@@ -48,16 +55,13 @@ Deno.test("every suite is a part of CI: by itself, in `.ci/run all`, and on GitH
 });
 
 Deno.test("every test file is run once: by the test command or by a suite", () => {
-  const files = testFiles();
-  const heavy = HEAVY_SUITES.flatMap((suite) => planSuite(suite, { files, flags: [] }));
-  const real = [...planQuick([], []), ...heavy].map(({ name }) => name);
-  assert.deepEqual([...unitTestFiles(), ...real].sort(), files);
+  const heavy = HEAVY_SUITES.flatMap((suite) => planSuite(suite, unjoined));
+  const run = [...planQuick(unjoined), ...heavy].map(({ args }) => args.at(-1));
+  assert.deepEqual(run.sort(), testFiles());
 });
 
 Deno.test("the core set has only files that a suite runs in full, each once", () => {
-  const heavy = HEAVY_SUITES.flatMap((suite) =>
-    planSuite(suite, { files: testFiles(), flags: [] })
-  );
+  const heavy = HEAVY_SUITES.flatMap((suite) => planSuite(suite, unjoined));
   const names = planCore([]).map(({ name }) => name);
   assert.deepEqual(names.filter((name) => !heavy.some((run) => run.name === name)), []);
   assert.equal(new Set(names).size, names.length);

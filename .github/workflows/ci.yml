@@ -27,6 +27,7 @@ jobs:
         part:
           - gate
           - test
+          - virtual
           - node
           - sim
           - browser
