@@ -1,7 +1,7 @@
 /**
  * TestPlan: the processes and the order in which test files run.
  *
- * Intuition: unit tests compute, so their processes count for a core or a half. A test with real processes mostly waits
+ * Intuition: unit tests compute, so each of their processes counts for a core. A test with real processes mostly waits
  * for them; each file has a process of its own, and several share a core. Long ones begin first, so that none of them
  * runs alone at the end.
  * @module
@@ -263,7 +263,7 @@ function planJoined(joined: readonly string[], flags: readonly string[]): TestRu
   }));
 }
 
-/** Undefined for a unit test. */
+/** Undefined for a test beside the code. */
 export function suiteOf(file: string): HeavySuite | undefined {
   return HEAVY_SUITES.find(({ prefix }) => prefix !== undefined && file.startsWith(prefix)) ??
     HEAVY_SUITES.find(({ name }) => file.startsWith(`tests/${name}/`));

@@ -6,7 +6,6 @@
  * scheduler's core, the rest, and two halves of the test nodes on virtual time, which would outlast all others on one core.
  * @module
  */
-import { rmSync } from "node:fs";
 
 /** The folder of the generated files. */
 const SUITES = ".cache/tests";
@@ -32,10 +31,9 @@ export function suitesOf(files: readonly string[]): ReadonlyMap<string, string> 
   ]));
 }
 
-/** Writes the suites of `files` in place of earlier ones; returns the paths to run. */
+/** Writes the suites of `files`, and leaves the others, which may be running; returns the paths to run. */
 export function writeSuites(files: readonly string[]): string[] {
   const suites = suitesOf(files);
-  rmSync(SUITES, { recursive: true, force: true });
   Deno.mkdirSync(SUITES, { recursive: true });
   for (const [path, text] of suites) Deno.writeTextFileSync(path, text);
   return [...suites.keys()];
